@@ -5,11 +5,8 @@ import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.MemberOptions;
 import dev.rafthttp.cli.options.OptionException;
+import dev.rafthttp.cli.options.ServerIds;
 import java.io.PrintStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -38,10 +35,7 @@ final class MemberIdCommand implements Callable<Integer> {
             description = "Print IDs in decimal, as used in JSON messages, instead of hexadecimal.")
     private boolean decimal;
 
-    @Option(
-            names = "--server-id",
-            paramLabel = "ID",
-            description = "Print only the member ID of this hashicorp/raft server ID.")
+    @Option(names = ServerIds.OPTION, paramLabel = "ID", description = "Print only the member ID of this server ID.")
     private @Nullable String serverId;
 
     MemberIdCommand(PrintStream out) {
@@ -49,26 +43,17 @@ final class MemberIdCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() throws NoSuchAlgorithmException {
+    public Integer call() {
         if (serverId != null) {
-            print("member", memberId(serverId));
+            print(
+                    "member",
+                    OptionException.convert(ServerIds.OPTION, serverId, ServerIds::memberId)
+                            .value());
             return 0;
         }
         print("member", member.derivedId().value());
         print("cluster", ClusterIdentity.clusterId(member.derivedIds().values()).value());
         return 0;
-    }
-
-    /** WIRE: the same rule as {@code MemberID} in {@code clients/go/hashicorpraft}. */
-    private static long memberId(String serverId) throws NoSuchAlgorithmException {
-        if (serverId.isEmpty()) {
-            throw OptionException.because("--server-id", serverId, "must not be empty");
-        }
-        if (serverId.matches("[1-9a-f][0-9a-f]{0,15}")) {
-            return Long.parseUnsignedLong(serverId, 16);
-        }
-        byte[] hash = MessageDigest.getInstance("SHA-256").digest(serverId.getBytes(StandardCharsets.UTF_8));
-        return ByteBuffer.wrap(hash).getLong();
     }
 
     private void print(String label, long id) {

@@ -105,7 +105,7 @@ final class NodeStatus implements AdminApi.Subject {
 
     @Override
     public Optional<MemberId> named(String name) {
-        return names.named(name);
+        return peers.named(name);
     }
 
     @Override

@@ -17,6 +17,7 @@ import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.sidecar.events.NodeEvents;
 import dev.rafthttp.sidecar.events.SendFailures;
 import dev.rafthttp.sidecar.events.SnapshotEvents;
+import dev.rafthttp.sidecar.peers.MemberNames;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.sidecar.session.Attachment;
@@ -56,6 +57,7 @@ public final class Sidecar implements Service {
     private final SidecarOptions options;
     private final ServiceThreads threads = ServiceThreads.named("sidecar");
     private final ScheduledExecutorScheduler scheduler = new ScheduledExecutorScheduler("sidecar-timer", true);
+    private final MemberNames names;
     private final Directories directories;
     private final JettyRaftTransport transport;
     private final NodeCallback.Node node;
@@ -72,15 +74,16 @@ public final class Sidecar implements Service {
         this.options = options;
         SidecarOptions.Cluster cluster = options.cluster();
         MemberId member = options.member();
+        names = new MemberNames(cluster.names());
         directories = new Directories("the sidecar for member " + member);
         Instruments instruments = Instruments.of(options.experiment(), Optional.of(member));
         NodeEvents events = new NodeEvents(
                 instruments.events(),
                 member,
-                cluster.names(),
+                names,
                 (task, millis) -> scheduler.schedule(task, millis, TimeUnit.MILLISECONDS));
         SendFailures failures = new SendFailures(System::nanoTime);
-        SnapshotEvents progress = new SnapshotEvents(instruments.events(), cluster.names(), failures);
+        SnapshotEvents progress = new SnapshotEvents(instruments.events(), names, failures);
         SessionThreads sessionThreads = new SessionThreads(threads.pool(), scheduler);
         int maxMessageBytes = options.transport().maxMessageBytes();
         try {
@@ -99,6 +102,7 @@ public final class Sidecar implements Service {
                     internals,
                     member,
                     cluster.peers(),
+                    names,
                     cluster.dialect(),
                     options.transport().encoding().checksums(),
                     instruments.raft()::voters);
@@ -118,7 +122,7 @@ public final class Sidecar implements Service {
         api = new AdminApi(
                 options.api(),
                 instruments,
-                new NodeStatus(transport, node, events, failures, instruments, cluster.names(), maxMessageBytes),
+                new NodeStatus(transport, node, events, failures, instruments, names, maxMessageBytes),
                 cluster.version(),
                 new SessionApi(
                         member, cluster.id(), node.attachment(), node.snapshots(), maxMessageBytes, sessionThreads),
@@ -174,18 +178,24 @@ public final class Sidecar implements Service {
             throw new CannotListenException(options.cluster().self().listen(), e);
         }
         api.start();
+        reviewPeers();
         directories.keep();
         SidecarOptions.Cluster cluster = options.cluster();
         LOG.info(
                 "started sidecar for member {} in cluster {} with peers {}; node API listening on {}",
-                cluster.names().displayName(options.member()),
+                names.displayName(options.member()),
                 cluster.id(),
                 cluster.peers().stream()
                         .map(NodePeer::id)
                         .sorted()
-                        .map(cluster.names()::displayName)
+                        .map(names::displayName)
                         .toList(),
                 options.api().listen());
+    }
+
+    private void reviewPeers() {
+        scheduler.schedule(this::reviewPeers, Peers.REVIEW_INTERVAL);
+        node.peers().review();
     }
 
     @Override

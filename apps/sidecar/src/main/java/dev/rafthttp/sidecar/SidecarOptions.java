@@ -7,12 +7,12 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.TransportSettings;
-import dev.rafthttp.sidecar.peers.MemberNames;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Sidecar settings.
@@ -33,11 +33,17 @@ public record SidecarOptions(
      * The initial cluster configuration.
      *
      * @param peers all other members
+     * @param names the display names, until the node states others
      * @param dialect the default dialect for added peers
      * @param version the etcd version that this member announces
      */
     public record Cluster(
-            ClusterId id, Self self, List<NodePeer> peers, MemberNames names, Dialect dialect, ServerVersion version) {}
+            ClusterId id,
+            Self self,
+            List<NodePeer> peers,
+            Map<MemberId, String> names,
+            Dialect dialect,
+            ServerVersion version) {}
 
     /**
      * The local member.

@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.session.Member;
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
@@ -43,6 +45,40 @@ class SidecarFaultsTest extends SidecarPair {
         assertThat(faults("DELETE", "").statusCode()).isEqualTo(204);
         send(5, 5);
         assertThat(in.nextMessage().getIndex()).isEqualTo(5);
+    }
+
+    @Test
+    void shouldUseStatedNamesUnlessTheyAreAmbiguous() throws Exception {
+        aWithExperiments();
+        String hostile = "\u001b[2J\u202e" + "x".repeat(100);
+
+        assertThat(sender().setMembers(
+                                named("a", "twin"),
+                                named("b", "node-2"),
+                                named("c", "twin"),
+                                named("d", "b"),
+                                named("e", hostile)))
+                .isEmpty();
+
+        assertThat(status(nodeA).get("name").getAsString()).isEqualTo("twin");
+        assertThat(status(nodeA).getAsJsonArray("peers"))
+                .extracting(peer -> peer.getAsJsonObject().get("name").getAsString())
+                .containsExactly("node-2", "twin", "b", "\\u001b[2J\\u202e" + "x".repeat(48) + "…");
+        assertThat(dropTo("node-2").body()).containsPattern("\"to\": ?\"b\"");
+        assertThat(dropTo("twin").statusCode()).isEqualTo(400);
+        assertThat(dropTo("twin").body()).contains("ambiguous", "twin (a) and twin (c)");
+        assertThat(dropTo("b").body()).contains("ambiguous", "node-2 (b) and b (d)");
+        assertThat(dropTo("c").statusCode()).isEqualTo(200);
+    }
+
+    private static Member named(String id, String name) {
+        return TestNode.member(MemberId.parse(id), Member.Status.STATUS_VOTER, Sidecars.freeUrl()).toBuilder()
+                .setName(name)
+                .build();
+    }
+
+    private HttpResponse<String> dropTo(String member) throws Exception {
+        return faults("PUT", "{\"rules\":[{\"action\":\"drop\",\"to\":\"" + member + "\"}]}");
     }
 
     @Test

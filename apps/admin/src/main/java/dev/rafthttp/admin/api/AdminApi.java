@@ -69,7 +69,11 @@ public final class AdminApi implements AutoCloseable {
         /** Returns the reason why the service is not ready, if any. Shutdown is reported separately. */
         Optional<String> notReady();
 
-        /** Looks up a member by name. */
+        /**
+         * Looks up a member by name.
+         *
+         * @throws IllegalArgumentException if the name is ambiguous
+         */
         Optional<MemberId> named(String name);
 
         /** Returns the transport whose snapshot rate limit can be changed through the API, if any. */

@@ -1,6 +1,8 @@
 package dev.rafthttp.admin.config;
 
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Sanitizes untrusted text for terminal output. */
 public final class Terminal {
@@ -15,5 +17,13 @@ public final class Terminal {
     /** Replaces each run of unprintable characters with a single space. */
     public static String oneLine(String text) {
         return UNPRINTABLE.matcher(text).replaceAll(" ");
+    }
+
+    /** Replaces each unprintable character with its Unicode escape sequence, so that different texts remain distinct. */
+    public static String escaped(String text) {
+        return UNPRINTABLE
+                .matcher(text)
+                .replaceAll(run -> Matcher.quoteReplacement(
+                        run.group().chars().mapToObj("\\u%04x"::formatted).collect(Collectors.joining())));
     }
 }

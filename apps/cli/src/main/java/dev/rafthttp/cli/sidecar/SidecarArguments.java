@@ -20,10 +20,10 @@ import dev.rafthttp.cli.options.MemberOptions;
 import dev.rafthttp.cli.options.NamedUrls;
 import dev.rafthttp.cli.options.OptionException;
 import dev.rafthttp.cli.options.PeerTlsOptions;
+import dev.rafthttp.cli.options.ServerIds;
 import dev.rafthttp.cli.options.StorageOptions;
 import dev.rafthttp.cli.options.TransportOptions;
 import dev.rafthttp.sidecar.SidecarOptions;
-import dev.rafthttp.sidecar.peers.MemberNames;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
@@ -33,6 +33,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -72,16 +73,21 @@ public final class SidecarArguments {
                         + " --initial-cluster.")
         @Nullable MemberId id;
 
-        @Option(names = CLUSTER_ID, paramLabel = "HEX", description = "ID of the cluster. Requires --member-id.")
+        @Option(
+                names = ServerIds.OPTION,
+                paramLabel = "ID",
+                description = "String ID of this member in hashicorp/raft or openraft. Replaces --member-id, also in"
+                        + " --peer.")
+        @Nullable String serverId;
+
+        @Option(names = CLUSTER_ID, paramLabel = "HEX", description = "ID of the cluster.")
         @Nullable ClusterId clusterId;
 
         @Option(
                 names = PEER,
                 paramLabel = "ID=URL,...",
                 converter = NamedUrls.ById.class,
-                description =
-                        "Hexadecimal member ID and peer URLs. Repeat for every member, including this one. Requires"
-                                + " --member-id.")
+                description = "Member ID and peer URLs. Repeat for every member, including this one.")
         List<NamedUrls> peers = new ArrayList<>();
 
         @Option(
@@ -157,7 +163,7 @@ public final class SidecarArguments {
     }
 
     private boolean hasIds() {
-        return member.id != null || member.clusterId != null || !member.peers.isEmpty();
+        return member.id != null || member.serverId != null || member.clusterId != null || !member.peers.isEmpty();
     }
 
     private SidecarOptions.Cluster clusterByNames() {
@@ -176,37 +182,46 @@ public final class SidecarArguments {
     }
 
     private SidecarOptions.Cluster clusterByIds() {
-        String ids = MEMBER_ID + ", " + CLUSTER_ID + " or " + PEER;
+        String serverId = member.serverId;
+        String option = serverId == null ? MEMBER_ID : ServerIds.OPTION;
+        String ids = option + ", " + CLUSTER_ID + " or " + PEER;
         excludes(MemberOptions.NAME, member.name != null, ids, true);
         excludes(MemberOptions.INITIAL_CLUSTER, !member.initialCluster.isEmpty(), ids, true);
-        if (member.id == null || member.clusterId == null) {
-            throw OptionException.missing(member.id == null ? MEMBER_ID : CLUSTER_ID, "specify a hexadecimal ID");
+        excludes(MEMBER_ID, member.id != null, ServerIds.OPTION, serverId != null);
+        MemberId self = serverId == null ? member.id : OptionException.convert(option, serverId, ServerIds::memberId);
+        if (self == null || member.clusterId == null) {
+            throw OptionException.missing(self == null ? MEMBER_ID : CLUSTER_ID, "specify a hexadecimal ID");
         }
-        Map<MemberId, List<URI>> urls = peerUrls();
-        if (!urls.containsKey(member.id) && member.listen.isEmpty()) {
+        Map<MemberId, String> spellings = new LinkedHashMap<>();
+        Map<MemberId, List<URI>> urls =
+                peerUrls(serverId == null ? Converters::memberId : ServerIds::memberId, spellings);
+        String own = serverId == null ? self.toString() : serverId;
+        if (!urls.containsKey(self) && member.listen.isEmpty()) {
             throw OptionException.because(
-                    MEMBER_ID,
-                    member.id,
-                    "does not match any of the " + PEER + " IDs " + urls.keySet() + "; correct the ID or add " + PEER
-                            + " " + member.id + "=URL");
+                    option,
+                    own,
+                    "does not match any of the " + PEER + " IDs " + spellings.values() + "; correct the ID or add "
+                            + PEER + " " + own + "=URL");
         }
-        return cluster(member.clusterId, member.id, urls, Map.of());
+        spellings.put(self, own);
+        return cluster(member.clusterId, self, urls, serverId == null ? Map.of() : spellings);
     }
 
     /**
      * Returns the peer URLs by member ID. An ID may be listed more than once, but two different spellings of the same
      * ID (such as 0B and b) are rejected as a likely typo.
+     *
+     * @param spellings receives each ID as it was written
      */
-    private Map<MemberId, List<URI>> peerUrls() {
+    private Map<MemberId, List<URI>> peerUrls(Function<String, MemberId> parser, Map<MemberId, String> spellings) {
         Map<MemberId, List<URI>> urls = new LinkedHashMap<>();
-        Map<MemberId, String> spellings = new HashMap<>();
         for (NamedUrls peer : member.peers) {
-            for (String hex : peer.names()) {
-                MemberId id = OptionException.convert(PEER, hex, Converters::memberId);
-                if (!spellings.computeIfAbsent(id, any -> hex).equals(hex)) {
-                    throw OptionException.because(PEER, hex, "duplicate of ID " + spellings.get(id));
+            for (String text : peer.names()) {
+                MemberId id = OptionException.convert(PEER, text, parser);
+                if (!spellings.computeIfAbsent(id, any -> text).equals(text)) {
+                    throw OptionException.because(PEER, text, "duplicate of ID " + spellings.get(id));
                 }
-                urls.computeIfAbsent(id, any -> new ArrayList<>()).addAll(peer.of(hex));
+                urls.computeIfAbsent(id, any -> new ArrayList<>()).addAll(peer.of(text));
             }
         }
         return urls;
@@ -229,7 +244,7 @@ public final class SidecarArguments {
                 id,
                 new SidecarOptions.Self(self, member.listen.isEmpty() ? advertised : member.listen, advertised),
                 peers,
-                new MemberNames(names),
+                names,
                 member.dialect,
                 member.version);
     }
@@ -255,9 +270,9 @@ public final class SidecarArguments {
                         cluster.self().advertised().stream(),
                         cluster.peers().stream().flatMap(peer -> peer.urls().stream()))
                 .toList();
+        // Only --initial-cluster defines {name}. A server ID is a display name, like those that the node states.
+        Map<MemberId, String> names = hasIds() ? Map.of() : cluster.names();
         return peerTls.settings(
-                Map.of(listenOption(), cluster.self().listen()),
-                dialed,
-                id -> cluster.names().find(id).orElseGet(id::toString));
+                Map.of(listenOption(), cluster.self().listen()), dialed, id -> names.getOrDefault(id, id.toString()));
     }
 }

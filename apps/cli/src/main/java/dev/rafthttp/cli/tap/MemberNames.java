@@ -4,10 +4,11 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.rafthttp.admin.config.Terminal;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The member names reported by a sidecar or relay.
@@ -42,8 +43,17 @@ public record MemberNames(Map<String, String> byId) {
         return byId.getOrDefault(id, id);
     }
 
-    Optional<String> idOf(String name) {
-        return byId.keySet().stream().filter(id -> of(id).equals(name)).findFirst();
+    /** Returns the IDs of the members that have the given name or ID. */
+    List<String> matching(String member) {
+        return byId.keySet().stream()
+                .filter(id -> id.equals(member) || of(id).equals(member))
+                .toList();
+    }
+
+    /** Returns whether both members in a tap line have a name. */
+    boolean namesAll(String line) {
+        Matcher route = SENDER_AND_RECIPIENT.matcher(line);
+        return !route.find() || Stream.of(route.group(1), route.group(2)).noneMatch(id -> of(id).equals(id));
     }
 
     /** Replaces the member IDs in a tap line with names. */

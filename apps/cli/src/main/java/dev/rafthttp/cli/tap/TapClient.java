@@ -39,7 +39,7 @@ public final class TapClient implements AutoCloseable {
 
     /** Consumes the body of a tap response. */
     public interface ResponseReader {
-        void read(InputStream lines) throws IOException;
+        void read(InputStream lines) throws IOException, InterruptedException;
     }
 
     /**

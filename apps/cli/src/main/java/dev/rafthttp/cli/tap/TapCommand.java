@@ -1,6 +1,7 @@
 package dev.rafthttp.cli.tap;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Converters;
@@ -17,8 +18,10 @@ import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -40,6 +43,9 @@ import picocli.CommandLine.Option;
         rafthttp tap --output trace.jsonl
         """)
 public final class TapCommand implements Callable<Integer> {
+    /** How often to look for names that the node has stated since the tap started. */
+    private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private static final String FROM = "--from";
     private static final String TO = "--to";
     private static final String GROUP = "--group";
@@ -96,21 +102,26 @@ public final class TapCommand implements Callable<Integer> {
             client.filter("group", group);
             client.filter("type", type == null ? null : type.name());
             File file = output;
-            client.read(stop, file == null ? lines -> print(lines, names) : lines -> record(lines, file));
+            client.read(stop, file == null ? lines -> print(lines, names, client) : lines -> record(lines, file));
             return 0;
         }
     }
 
-    /** Resolves a member name or ID. Names take precedence, because a name such as {@code a} is also a valid ID. */
+    /** Resolves a member name or ID. A name such as {@code a} is also a valid ID, and may therefore be ambiguous. */
     private static @Nullable String id(String option, @Nullable String member, MemberNames names) {
         if (member == null) {
             return null;
         }
+        List<String> matches = names.matching(member);
+        if (matches.size() > 1) {
+            throw OptionException.because(
+                    option, member, "it is ambiguous, because it matches members " + String.join(" and ", matches));
+        }
         String expected = "one of " + String.join(", ", names.byId().values()) + ", or a hexadecimal ID";
-        return names.idOf(member)
-                .orElseGet(() -> OptionException.convert(
-                                option, member, text -> Converters.parse(text, MemberId::parse, expected))
-                        .toString());
+        return matches.isEmpty()
+                ? OptionException.convert(option, member, text -> Converters.parse(text, MemberId::parse, expected))
+                        .toString()
+                : matches.get(0);
     }
 
     /**
@@ -123,15 +134,31 @@ public final class TapCommand implements Callable<Integer> {
         }
     }
 
-    private void print(InputStream lines, MemberNames names) throws IOException {
+    private void print(InputStream lines, MemberNames initial, TapClient client)
+            throws IOException, InterruptedException {
+        MemberNames names = initial;
+        long refreshed = System.nanoTime();
         BufferedReader reader = new BufferedReader(new InputStreamReader(lines, StandardCharsets.UTF_8));
         for (String line = reader.readLine(); line != null; line = reader.readLine()) {
+            if (!json && System.nanoTime() - refreshed > REFRESH_NANOS && !names.namesAll(line)) {
+                names = refresh(names, client);
+                refreshed = System.nanoTime();
+            }
             out.writeBytes(((json ? line : names.replaceIds(line)) + "\n").getBytes(StandardCharsets.UTF_8));
             if (out.checkError()) {
                 // Standard output was closed, for example by "| head".
                 stop.countDown();
                 return;
             }
+        }
+    }
+
+    private static MemberNames refresh(MemberNames known, TapClient client) throws InterruptedException {
+        try {
+            return MemberNames.of(client.status());
+        } catch (CannotRunException e) {
+            // The server or this command is stopping. Print the remaining lines; the end of the stream reports it.
+            return known;
         }
     }
 }

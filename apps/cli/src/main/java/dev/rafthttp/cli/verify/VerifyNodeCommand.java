@@ -9,6 +9,7 @@ import dev.rafthttp.cli.options.OptionException;
 import dev.rafthttp.cli.sidecar.SidecarArguments;
 import dev.rafthttp.cli.verify.Verdict.Kind;
 import dev.rafthttp.sidecar.SidecarOptions;
+import dev.rafthttp.sidecar.peers.MemberNames;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -162,8 +163,8 @@ public final class VerifyNodeCommand implements Callable<Integer> {
 
     private void awaitNode(SimulatedCluster cluster, SidecarOptions options) throws InterruptedException {
         String within = " within " + NODE_START_TIMEOUT.toMinutes() + " minutes";
-        printProgress("member " + options.cluster().names().displayName(options.member()) + " to connect to "
-                + options.api().listen() + " (start the node now)");
+        printProgress("member " + new MemberNames(options.cluster().names()).displayName(options.member())
+                + " to connect to " + options.api().listen() + " (start the node now)");
         if (!cluster.await(NODE_START_TIMEOUT, () -> cluster.sidecar().sessions() > 0)) {
             throw new CannotRunException(
                     "no node connected" + within + "; check that the node uses the same IDs and the sidecar URL "

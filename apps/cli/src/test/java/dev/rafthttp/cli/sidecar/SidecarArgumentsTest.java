@@ -97,6 +97,19 @@ class SidecarArgumentsTest {
     }
 
     @Test
+    void shouldDeriveIdsAndDisplayNamesFromServerIds() {
+        String options = "--server-id=node-1 --cluster-id=1 --peer=node-1=http://127.0.0.1:1,b=http://127.0.0.1:2";
+
+        SidecarOptions.Cluster cluster = parse(options).cluster();
+
+        assertThat(cluster.self().id()).hasToString("35971be6e9bb024a");
+        assertThat(cluster.peers()).extracting(peer -> peer.id().toString()).containsExactly("b");
+        assertThat(cluster.names()).containsEntry(cluster.self().id(), "node-1");
+        assertThat(error(options + " --member-id=1")).contains("--member-id cannot be combined with --server-id");
+        assertThat(error(options.replace("id=node-1", "id=node-9"))).contains("[node-1, b]", "--peer node-9=URL");
+    }
+
+    @Test
     void shouldUseExplicitIds() {
         SidecarOptions options = parse("--member-id=1 --cluster-id=cafe --peer-dialect=etcd"
                 + " --peer=1=http://127.0.0.1:1 --peer=2=http://127.0.0.1:2,http://127.0.0.1:3");

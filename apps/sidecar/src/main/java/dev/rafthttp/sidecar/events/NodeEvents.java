@@ -103,7 +103,7 @@ public final class NodeEvents {
                 .warn(
                         "dropped outgoing {} for member {} ({}): {}",
                         type + MessageText.ofGroup(routed.group()),
-                        Long.toHexString(routed.to()),
+                        routed.to() == 0 ? "0" : names.displayName(new MemberId(routed.to())),
                         reason.label(),
                         error);
     }

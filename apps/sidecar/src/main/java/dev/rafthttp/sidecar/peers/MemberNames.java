@@ -1,25 +1,73 @@
 package dev.rafthttp.sidecar.peers;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.Terminal;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** The configured member names. */
-public record MemberNames(Map<MemberId, String> names) {
-    public MemberNames {
-        names = Map.copyOf(names);
+/**
+ * The names under which the tools show the members: those that the node states, or else those in the options. They need
+ * not be unique, and must never be used for an access check. Thread-safe.
+ */
+public final class MemberNames {
+    private static final Logger LOG = LoggerFactory.getLogger(MemberNames.class);
+
+    /** Enough for a UUID, or for a typical host name with a port. */
+    private static final int MAX_CHARACTERS = 64;
+
+    private final Map<MemberId, String> configured;
+    private volatile Map<MemberId, String> names;
+
+    public MemberNames(Map<MemberId, String> configured) {
+        this.configured = Map.copyOf(configured);
+        names = merge(Map.of());
+    }
+
+    /** Replaces the names that the node has stated. Logs the new ones, because the transport logs only IDs. */
+    void state(Map<MemberId, String> stated) {
+        Map<MemberId, String> next = merge(stated);
+        next.forEach((id, name) -> {
+            if (!name.equals(names.get(id))) {
+                LOG.info("member {} is named {}", id, name);
+            }
+        });
+        names = next;
+    }
+
+    private Map<MemberId, String> merge(Map<MemberId, String> stated) {
+        Map<MemberId, String> merged = new HashMap<>();
+        for (Map<MemberId, String> source : List.of(configured, stated)) {
+            source.forEach((id, name) -> {
+                if (!name.isBlank() && !name.equals(id.toString())) {
+                    merged.put(id, printable(name));
+                }
+            });
+        }
+        return merged;
+    }
+
+    private static String printable(String name) {
+        String escaped = Terminal.escaped(name);
+        return escaped.codePointCount(0, escaped.length()) <= MAX_CHARACTERS
+                ? escaped
+                : escaped.substring(0, escaped.offsetByCodePoints(0, MAX_CHARACTERS - 1)) + "…";
     }
 
     public Optional<String> find(MemberId id) {
         return Optional.ofNullable(names.get(id));
     }
 
-    /** Returns the member with the given name. */
-    public Optional<MemberId> named(String name) {
+    /** Returns the members with the given name, which may be the stated or the displayed one. */
+    public List<MemberId> named(String name) {
+        String displayed = printable(name);
         return names.entrySet().stream()
-                .filter(each -> each.getValue().equals(name))
+                .filter(each -> each.getValue().equals(displayed))
                 .map(Map.Entry::getKey)
-                .findAny();
+                .toList();
     }
 
     /** Formats a member for display: its name, if any, and its ID. */

@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar.peers;
 
 import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.HttpUrl;
@@ -9,9 +10,11 @@ import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.Member;
 import dev.rafthttp.session.Membership;
 import java.net.URI;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,24 +23,33 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The membership that the transport follows. It starts from the options, and is then derived from the options and the
- * node's latest {@link Membership}. Nothing is stored on disk.
+ * node's latest {@link Membership}, except for what {@link CatchUp} retains. Nothing is stored on disk.
  *
  * <p>Thread-safe. Updates hold this object's lock, including while they call the transport. Lookups are lock-free,
  * because they run for every message.
  */
 public final class Peers {
+    /**
+     * How often to call {@link #review}. The delay also gives a node time to apply the entries that it has acknowledged.
+     */
+    public static final Duration REVIEW_INTERVAL = Duration.ofSeconds(1);
+
     private static final int MAX_REPORTED_ERRORS = 5;
 
     private final RateLimitedLogger log = new RateLimitedLogger(Peers.class);
     private final TransportInternals transport;
     private final MemberId member;
     private final List<NodePeer> configured;
+    private final MemberNames names;
+    private final CatchUp catchUp;
     private final Dialect defaultDialect;
     private final Checksums checksums;
     private final Consumer<Set<MemberId>> voters;
@@ -46,6 +58,9 @@ public final class Peers {
     private final Set<MemberId> acknowledging = ConcurrentHashMap.newKeySet();
 
     private volatile State state = new State(Map.of(), Set.of(), Set.of());
+
+    /** The transport's peers. */
+    private volatile Map<MemberId, NodePeer> effective = Map.of();
 
     /** @param learners may include the local member, as may {@code removed} */
     private record State(Map<MemberId, NodePeer> peers, Set<MemberId> learners, Set<MemberId> removed) {}
@@ -60,12 +75,15 @@ public final class Peers {
             TransportInternals transport,
             MemberId member,
             List<NodePeer> configured,
+            MemberNames names,
             Dialect defaultDialect,
             Checksums checksums,
             Consumer<Set<MemberId>> voters) {
         this.transport = transport;
         this.member = member;
         this.configured = configured;
+        this.names = names;
+        this.catchUp = new CatchUp(transport);
         this.defaultDialect = defaultDialect;
         this.checksums = checksums;
         this.voters = voters;
@@ -74,7 +92,7 @@ public final class Peers {
 
     /** Returns whether a member is a peer or a remote. */
     public boolean isKnown(long id) {
-        return id != 0 && (state.peers.containsKey(new MemberId(id)) || transport.isRemote(new MemberId(id)));
+        return id != 0 && (effective.containsKey(new MemberId(id)) || transport.isRemote(new MemberId(id)));
     }
 
     public boolean isRemoved(MemberId id) {
@@ -91,10 +109,47 @@ public final class Peers {
         return state.removed.stream().sorted().toList();
     }
 
-    /** Records that a member has responded to entries from the local member. */
-    public void acknowledgedBy(MemberId id) {
-        if (!state.peers.containsKey(id) && acknowledging.add(id)) {
+    /**
+     * Returns the member with the given display name.
+     *
+     * @throws IllegalArgumentException if several members have that name, or it is also another member's ID
+     */
+    public Optional<MemberId> named(String name) {
+        Set<MemberId> matches = new TreeSet<>(names.named(name));
+        Stream.concat(Stream.of(member), effective.keySet().stream())
+                .filter(id -> id.toString().equals(name))
+                .forEach(matches::add);
+        if (matches.size() > 1) {
+            throw new IllegalArgumentException("it is ambiguous, because it matches members "
+                    + matches.stream().map(names::displayName).collect(Collectors.joining(" and ")));
+        }
+        return matches.stream().findAny();
+    }
+
+    /** Observes a message for the node. */
+    public void received(Envelope envelope) {
+        MemberId from = envelope.peer();
+        if (envelope.group() == Envelope.NO_GROUP) {
+            catchUp.received(from, envelope.message());
+        }
+        if (envelope.message().getType() == MessageType.MsgAppResp
+                && !effective.containsKey(from)
+                && acknowledging.add(from)) {
             forgetFormerRemotes();
+        }
+    }
+
+    /** Observes a message from the node. */
+    public void sent(Envelope envelope) {
+        if (envelope.group() == Envelope.NO_GROUP) {
+            catchUp.sent(envelope.message());
+        }
+    }
+
+    /** Drops what was retained for a node that has since caught up. */
+    public synchronized void review() {
+        if (catchUp.expire(this::isKnown)) {
+            commit(state);
         }
     }
 
@@ -118,21 +173,27 @@ public final class Peers {
         State next = initial(membership.getComplete());
         Set<Long> seen = new HashSet<>();
         List<String> errors = new ArrayList<>();
+        Map<MemberId, String> stated = new HashMap<>();
         for (Member entry : membership.getMembersList()) {
             try {
                 if (!seen.add(entry.getId())) {
                     throw new IllegalArgumentException("it is listed more than once");
                 }
                 put(next, entry);
+                stated.put(new MemberId(entry.getId()), entry.getName());
             } catch (IllegalArgumentException e) {
-                errors.add("member " + Long.toHexString(entry.getId()) + ": " + e.getMessage());
+                String name = entry.getName().isEmpty() ? "" : " " + LogText.quoted(entry.getName());
+                errors.add("member " + Long.toHexString(entry.getId()) + name + ": " + e.getMessage());
                 if (entry.getId() != 0) {
                     keep(next, new MemberId(entry.getId()));
                 }
             }
         }
         try {
+            catchUp.retainLeaders();
             commit(next);
+            stated.keySet().removeIf(id -> !id.equals(member) && !next.peers.containsKey(id));
+            names.state(stated);
             voters.accept(votersOf(next));
         } catch (IllegalStateException e) {
             errors.add(0, e.getMessage() + "; the previous membership remains in effect");
@@ -238,14 +299,18 @@ public final class Peers {
             throw new IllegalStateException(
                     "too many peers: " + next.peers.size() + " (limit " + ApiSettings.MAX_PEERS + ")");
         }
+        Map<MemberId, NodePeer> before = effective;
+        Map<MemberId, NodePeer> peers = catchUp.amend(next.peers, next.removed, before.keySet());
         // Publish the removals first. Otherwise a removed member could briefly be accepted as a remote.
         state = next;
+        effective = peers;
         try {
             transport.setPeers(
-                    next.peers.values().stream().collect(Collectors.toMap(NodePeer::id, NodePeer::urls)),
-                    id -> Objects.requireNonNull(next.peers.get(id)).dialect());
+                    peers.values().stream().collect(Collectors.toMap(NodePeer::id, NodePeer::urls)),
+                    id -> Objects.requireNonNull(peers.get(id)).dialect());
         } catch (IllegalStateException e) {
             state = previous;
+            effective = before;
             throw e;
         }
         // A removed member that is not a peer may be connected as a remote.

@@ -119,9 +119,7 @@ public final class Incoming {
     }
 
     private RoutedMessage observe(Envelope envelope) {
-        if (envelope.message().getType() == MessageType.MsgAppResp) {
-            peers.acknowledgedBy(envelope.peer());
-        }
+        peers.received(envelope);
         RoutedMessage routed = RoutedMessage.receivedBy(member, envelope);
         instruments.tap().observe(routed);
         instruments.raft().observe(envelope.group(), envelope.peer().value(), member.value(), envelope.message());

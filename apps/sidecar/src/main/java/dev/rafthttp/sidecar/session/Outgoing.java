@@ -114,6 +114,7 @@ public final class Outgoing {
         }
         raft.observe(routed.group(), member.value(), routed.to(), routed.message());
         Envelope envelope = routed.toEnvelope();
+        peers.sent(envelope);
         unflushed.add(envelope);
         if (faults == null ? transport.enqueue(envelope) : enqueueWith(faults, routed, envelope)) {
             tap.observe(routed);
