@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -15,7 +16,7 @@ const (
 	maxAppendBytes   = maxInflightBytes / raft.DefaultMaxRPCsInFlight
 
 	// Upper bounds for the encoded size of a request and of an entry, without their byte slices.
-	requestOverhead = 160
+	requestOverhead = 176
 	entryOverhead   = 72
 )
 
@@ -25,28 +26,26 @@ func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 	if args.PrevLogEntry == 0 && args.PrevLogTerm == 0 && len(args.Entries) == 0 && args.LeaderCommitIndex == 0 {
 		return t.send(header{kind: msgHeartbeat, to: to}, args).wait(resp)
 	}
-	if err := t.beforeAppend(args); err != nil {
-		return err
-	}
-	return t.appendInParts(to, *args, resp)
+	return t.appendInParts(t.beforeAppend(to, args), *args, resp)
 }
 
-func (t *Transport) beforeAppend(args *raft.AppendEntriesRequest) error {
+// beforeAppend records any new configuration in a request, and returns the request's header.
+func (t *Transport) beforeAppend(to uint64, args *raft.AppendEntriesRequest) header {
 	lastLogTerm := args.PrevLogTerm
 	for _, entry := range args.Entries {
 		lastLogTerm = max(lastLogTerm, entry.Term)
 	}
-	if err := t.checkLeader(args.Term, lastLogTerm); err != nil {
-		return err
+	// The entries of earlier terms are history, which a leader sends to a follower that lags.
+	if own := slices.IndexFunc(args.Entries, func(e *raft.Log) bool { return e.Term == args.Term }); own >= 0 {
+		t.members.observeEntries(args.Entries[own:])
 	}
-	t.members.observeEntries(args.Entries)
-	return nil
+	return header{kind: msgApp, to: to, unchecked: t.isStale(args.Term, lastLogTerm)}
 }
 
 // appendInParts sends one part at a time, until one is rejected. resp is the response to the last part sent.
-func (t *Transport) appendInParts(to uint64, rest raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+func (t *Transport) appendInParts(h header, rest raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	for {
-		part, fitting := rest, entriesWithin(&rest, t.sizeLimit(to))
+		part, fitting := rest, entriesWithin(&rest, t.sizeLimit(h.to))
 		n := min(max(fitting, 1), len(rest.Entries))
 		part.Entries, rest.Entries = rest.Entries[:n], rest.Entries[n:]
 		if len(rest.Entries) > 0 {
@@ -56,11 +55,12 @@ func (t *Transport) appendInParts(to uint64, rest raft.AppendEntriesRequest, res
 		}
 		var c *call
 		if fitting == n {
-			c = t.send(header{kind: msgApp, to: to}, &part)
+			c = t.send(h, &part)
 		} else {
 			// The entry fits in no message, and rejecting it would stop replication for good.
 			data := encode(header{kind: msgApp}, &part).Raftpb
-			c = t.transfer(header{kind: msgSnap, to: to, term: part.Term, largeAppend: true}, nil, bytes.NewReader(data), int64(len(data)))
+			large := header{kind: msgSnap, to: h.to, term: part.Term, largeAppend: true, unchecked: true}
+			c = t.transfer(large, nil, bytes.NewReader(data), int64(len(data)))
 		}
 		if err := c.wait(resp); err != nil || !resp.Success || len(rest.Entries) == 0 {
 			return err
@@ -119,17 +119,15 @@ func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 		return nil, raft.ErrPipelineShutdown
 	}
 	t, f := p.t, &future{start: time.Now(), args: args, resp: resp, done: make(chan struct{})}
-	if err := t.beforeAppend(args); err != nil {
-		return nil, err
-	}
+	h := t.beforeAppend(p.to, args)
 	if entriesWithin(args, min(t.sizeLimit(p.to), maxInflightBytes/t.config.MaxRPCsInFlight)) == len(args.Entries) {
-		c := t.send(header{kind: msgApp, to: p.to}, args)
+		c := t.send(h, args)
 		go func() {
 			defer context.AfterFunc(p.open, func() { c.fail(raft.ErrPipelineShutdown) })()
 			f.complete(c.wait(resp))
 		}()
 	} else {
-		f.complete(t.appendInParts(p.to, *args, resp))
+		f.complete(t.appendInParts(h, *args, resp))
 	}
 	select {
 	case p.inFlight <- f:

@@ -12,8 +12,9 @@ import (
 	"rafthttp.dev/sidecar"
 )
 
-// How often a waiting call asks the peer whether it is still serving the request. This detects the losses that the
-// caller's sidecar cannot report, such as that of a response. It is half of Raft's default leader lease.
+// How often a waiting call probes the peer, to repair the losses that the caller's sidecar cannot report. The peer then
+// repeats its response, or asks for the request again. A probe never fails its call, because the missing message may only
+// be late. The interval is half of Raft's default leader lease.
 const probeInterval = 250 * time.Millisecond
 
 // A callKey identifies a call by the remote member and the caller's ID for it.
@@ -23,6 +24,7 @@ type callKey struct{ member, id uint64 }
 type call struct {
 	t       *Transport
 	request header
+	message sidecar.Message // the encoded request; empty for a transfer, which cannot be repeated
 	session context.Context
 
 	done     chan struct{} // closed when the fields below are set
@@ -31,12 +33,15 @@ type call struct {
 }
 
 // newCall registers a call, which has already failed if there is no session.
-func (t *Transport) newCall(request header) *call {
+func (t *Transport) newCall(request header, args any) *call {
+	request.from, request.call = t.member, t.lastCall.Add(1)
+	c := &call{t: t, request: request, done: make(chan struct{})}
+	if request.kind != msgSnap {
+		c.message = encode(request, args)
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.lastCall++
-	request.from, request.call = t.member, t.lastCall
-	c := &call{t: t, request: request, session: t.session, done: make(chan struct{})}
+	c.session = t.session
 	t.pending[callKey{request.to, request.call}] = c
 	if c.session == nil || c.session.Err() != nil {
 		c.complete(nil, c.disconnected())
@@ -56,23 +61,23 @@ func (c *call) disconnected() error {
 
 // send starts a call without blocking.
 func (t *Transport) send(request header, args any) *call {
-	c := t.newCall(request)
+	c := t.newCall(request, args)
 	if !c.isDone() {
-		t.client.Send(encode(c.request, args))
+		t.client.Send(c.message)
 	}
 	return c
 }
 
-// transfer starts a call with a MsgSnap, and returns when the peer has processed the data.
+// transfer starts a call with a MsgSnap, and returns when the peer has processed the data. size only scales the timeout.
 func (t *Transport) transfer(request header, args any, data io.Reader, size int64) *call {
-	c := t.newCall(request)
+	c := t.newCall(request, nil)
 	if c.isDone() {
 		return c
 	}
 	timeout := t.config.Timeout * time.Duration(1+size/raft.DefaultTimeoutScale)
 	ctx, cancel := context.WithTimeoutCause(c.session, timeout, ErrTimeout)
 	defer cancel()
-	if err := t.client.SendSnapshot(ctx, sidecar.Snapshot{Message: encode(c.request, args), Data: data, Size: size}); err != nil {
+	if err := t.client.SendSnapshot(ctx, sidecar.Snapshot{Message: encode(c.request, args), Data: data}); err != nil {
 		c.fail(err)
 	}
 	// The response is an ordinary message, so from here on the call is probed, and fails, like a heartbeat.
@@ -95,7 +100,7 @@ func (c *call) wait(resp any) error {
 			if time.Since(start) >= c.t.config.Timeout {
 				c.fail(ErrTimeout)
 			} else {
-				// A probe has the request's type, so it cannot overtake the request. The tools ignore it: it has no term.
+				// A probe has the request's type, so that it shares the request's queue. The tools ignore it: it has no term.
 				r := &c.request
 				c.t.client.Send(encode(header{kind: r.kind, from: r.from, to: r.to, call: r.call, probe: true}, nil))
 			}
@@ -139,17 +144,13 @@ func (t *Transport) onResponse(session context.Context, h header, encoded []byte
 	switch c := t.pending[callKey{h.from, h.call}]; {
 	case c == nil || c.session != session:
 	case h.probe:
-		c.complete(nil, fmt.Errorf("%w: member %x is not serving the call", ErrLost, h.from))
+		if c.message.Raftpb != nil {
+			t.client.Send(c.message)
+		}
 	case len(h.err) > 0:
 		c.complete(nil, errors.New(string(h.err)))
 	default:
 		c.complete(encoded, nil)
-		// Appends are served in order, so an earlier one without a response will never get one.
-		for key, earlier := range t.pending {
-			if c.request.kind == msgApp && earlier.request.kind == msgApp && key.member == h.from && key.id < h.call {
-				earlier.complete(nil, fmt.Errorf("%w: member %x responded to a later append", ErrLost, h.from))
-			}
-		}
 	}
 }
 
@@ -157,12 +158,12 @@ func (t *Transport) onResponse(session context.Context, h header, encoded []byte
 // their own connections and results, and the calls of an ended session fail by themselves. Only an append can be too large.
 func (t *Transport) onLoss(loss sidecar.Loss) {
 	t.mu.Lock()
-	tooLarge, failed := loss.Reason == "too_large", false
+	name, tooLarge, failed := t.members.name(loss.Member), loss.Reason == "too_large", false
 	for key, c := range t.pending {
 		affected := c.request.kind == msgApp || c.request.kind != msgSnap && !tooLarge
 		if key.member == loss.Member && affected && loss.Reason != "no_session" {
 			failed = true
-			c.complete(nil, fmt.Errorf("%w: member %x: %s", ErrLost, loss.Member, loss.Reason))
+			c.complete(nil, fmt.Errorf("%w: server %s: %s", ErrLost, name, loss.Reason))
 		}
 	}
 	if tooLarge && failed { // The peer's limit is lower than the local one, but unknown.

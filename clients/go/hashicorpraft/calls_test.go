@@ -4,6 +4,7 @@ package hashicorpraft
 
 import (
 	"errors"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -36,13 +37,34 @@ func (s *server) replicate(t *testing.T, to *server, args *raft.AppendEntriesReq
 	is(t, next(t, result), nil)
 }
 
+func (s *server) install(t *testing.T, to *server, args *raft.InstallSnapshotRequest, data string) {
+	result := async(func() error {
+		return s.InstallSnapshot(to.id, to.address, args, &raft.InstallSnapshotResponse{}, strings.NewReader(data))
+	})
+	select {
+	case err := <-result:
+		t.Fatal("the snapshot did not reach Raft: ", err)
+	case rpc := <-to.Consumer():
+		received, err := io.ReadAll(rpc.Reader)
+		is(t, err, nil)
+		equal(t, string(received), data)
+		equal(t, rpc.Command, any(args))
+		rpc.Respond(&raft.InstallSnapshotResponse{Success: true}, nil)
+	}
+	is(t, next(t, result), nil)
+}
+
 func (s *server) awaitLink(t *testing.T, to *server) {
 	to.SetHeartbeatHandler(accept)
 	successes := 0
 	await(t, func() bool { // Loss reports of the old streams can follow the first success.
-		// Appends have their own stream. A probe tests it without involving Raft.
-		err := s.send(header{kind: msgApp, to: to.member, probe: true}, nil).wait(nil)
-		if successes++; !strings.Contains(err.Error(), "is not serving") || next(t, s.heartbeat(to)) != nil {
+		// Appends have their own stream. A probe for a planted response tests it without involving Raft.
+		c := s.newCall(header{kind: msgApp, to: to.member, probe: true}, nil)
+		to.mu.Lock()
+		to.served[callKey{s.member, c.request.call}] = encode(header{kind: msgAppResp, from: to.member, to: s.member, call: c.request.call}, nil)
+		to.mu.Unlock()
+		s.client.Send(c.message)
+		if successes++; c.wait(nil) != nil || next(t, s.heartbeat(to)) != nil {
 			successes = 0
 		}
 		return successes == 3
@@ -98,19 +120,29 @@ func testCalls(t *testing.T, a, b, c *server) {
 			equal(t, f.Request(), args)
 		}
 	})
-	run("GapFailsPipeline", func(t *testing.T) {
-		a.fault(t, `{"action": "drop", "types": ["MsgApp"], "limit": 1}`)
-		p := a.pipeline(t, b, batch(1, 0), batch(1, 1))
-		accept(next(t, b.Consumer()))
-		is(t, next(t, p.Consumer()).Error(), ErrLost)
+	run("RejectionEndsPipeline", func(t *testing.T) {
+		p := a.pipeline(t, b, batch(1, 0))
+		rpc := next(t, b.Consumer())
+		rpc.Respond(&raft.AppendEntriesResponse{}, nil)
+		is(t, next(t, p.Consumer()).Error(), nil)
 		_, err := p.AppendEntries(batch(1, 1), &raft.AppendEntriesResponse{})
 		is(t, err, raft.ErrPipelineShutdown)
 	})
-	run("LossFailsCall", func(t *testing.T) {
-		a.fault(t, `{"action": "drop", "types": ["MsgApp"], "limit": 2}`)
-		is(t, next(t, a.append(b, batch(1, 0))), ErrLost)
-		b.fault(t, `{"action": "drop", "types": ["MsgHeartbeatResp"], "limit": 1}`)
-		is(t, next(t, a.heartbeat(b)), ErrLost)
+	// Each request is accepted once. One that reached Raft again would block the later ones.
+	for _, kind := range []string{"MsgApp", "MsgAppResp"} {
+		for _, action := range []string{`"drop", "limit": 2`, `"duplicate"`, `"reorder", "delay": "400ms"`, `"delay", "delay": "800ms", "limit": 1`} {
+			run("CallSurvives/"+kind+"/"+strings.Split(action, `"`)[1], func(t *testing.T) {
+				for _, call := range []func(){
+					func() { a.replicate(t, b, batch(1, 0)) },
+					func() { a.install(t, b, &raft.InstallSnapshotRequest{Term: 1, Size: 4}, "data") },
+				} {
+					a.fault(t, `{"types": [%q], "action": %s}`, kind, action)
+					call()
+				}
+			})
+		}
+	}
+	run("ReportedLossFailsCall", func(t *testing.T) {
 		result := a.append(b, batch(1, 0))
 		next(t, b.Consumer())
 		b.Close()
@@ -130,7 +162,7 @@ func testCalls(t *testing.T, a, b, c *server) {
 			b.SetHeartbeatHandler(nil)
 			result := a.heartbeat(b)
 			stale := next(t, b.Consumer())
-			lastCall := a.lastCall
+			lastCall := a.lastCall.Load()
 			cause := restart()
 			is(t, next(t, result), cause)
 			a.awaitLink(t, b)
@@ -170,15 +202,31 @@ func testCalls(t *testing.T, a, b, c *server) {
 		rpc.Respond(nil, errors.New("disk full"))
 		equal(t, next(t, result), errors.New("disk full"))
 	})
+	run("SnapshotDataMayDifferFromSize", func(t *testing.T) {
+		for _, size := range []int64{1, 1 << 20} {
+			a.install(t, b, &raft.InstallSnapshotRequest{Term: 1, Size: size}, "compressed")
+		}
+	})
+	run("TermBelowSnapshotsIsReplicated", func(t *testing.T) {
+		a.install(t, b, &raft.InstallSnapshotRequest{Term: 2, LastLogIndex: 1, LastLogTerm: 6, Size: 4}, "data")
+		first := batch(2, 1, 1)
+		first.PrevLogTerm = 6
+		a.replicate(t, b, first)
+		a.replicate(t, b, &raft.AppendEntriesRequest{Term: 2, PrevLogEntry: 2, PrevLogTerm: 2, LeaderCommitIndex: 2})
+		equal(t, b.violations(t), nil)
+		equal(t, b.safety(t).Skipped, 2)
+	})
 	run("DeposedLeaderRaisesNoAlarm", func(t *testing.T) {
 		b.awaitLink(t, a)
 		a.replicate(t, b, batch(1, 1, 1))
 		b.replicate(t, a, batch(2, 2, 1))
-		is(t, next(t, a.append(b, batch(1, 2))), raft.ErrNotLeader)
+		a.replicate(t, b, batch(1, 2))
+		c.awaitLink(t, b)
 		newer := batch(2, 2, 1)
 		newer.Term = 1
-		is(t, next(t, c.append(b, newer)), raft.ErrNotLeader)
+		c.replicate(t, b, newer)
 		equal(t, b.violations(t), nil)
+		equal(t, b.safety(t).Skipped, 2)
 	})
 	run("DoubleVoteIsFound", func(t *testing.T) {
 		c.awaitLink(t, b)
@@ -198,19 +246,27 @@ func testCalls(t *testing.T, a, b, c *server) {
 		vote(c, true)
 		equal(t, b.violations(t), []string{"single-vote"})
 	})
-	run("GrantedVoteHasCandidatesTerm", func(t *testing.T) {
+	run("VoteUnderPreviousTermIsUnchangedAndSkipped", func(t *testing.T) {
 		var resp raft.RequestVoteResponse
 		result := async(func() error { return a.RequestVote(b.id, b.address, &raft.RequestVoteRequest{Term: 5}, &resp) })
 		rpc := next(t, b.Consumer())
 		rpc.Respond(&raft.RequestVoteResponse{Term: 4, Granted: true}, nil)
 		is(t, next(t, result), nil)
-		equal(t, resp.Term, 5)
+		equal(t, resp.Term, 4)
+		equal(t, b.safety(t).Skipped, 1)
 	})
 	run("LostEntryIsFound", func(t *testing.T) {
 		c.awaitLink(t, b)
 		a.replicate(t, b, batch(1, 2, 1))
 		c.replicate(t, b, batch(2, 1, 1))
 		equal(t, b.violations(t), []string{"leader-completeness"})
+	})
+	run("SentHistoryKeepsAddresses", func(t *testing.T) {
+		former := raft.Configuration{Servers: []raft.Server{{ID: b.id, Address: b.address}, {ID: c.id, Address: "127.0.0.1:9"}}}
+		args := batch(2, 0)
+		args.Entries = []*raft.Log{{Index: 2, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(former)}}
+		a.replicate(t, b, args)
+		equal(t, strings.Contains(string(a.request(t, "GET", "/v1/status", "")), string(c.address)), true)
 	})
 	run("VotersFollowStoredAndOverwrittenConfigurations", func(t *testing.T) {
 		servers := []raft.Server{{ID: a.id, Address: a.address}, {ID: b.id, Address: b.address}, {ID: c.id, Address: c.address}}

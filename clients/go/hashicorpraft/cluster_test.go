@@ -3,6 +3,7 @@
 package hashicorpraft
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -27,11 +28,15 @@ func newNode(t *testing.T, s *server) *node {
 	return n
 }
 
-func (n *node) start(t *testing.T) {
+// start recovers the cluster with the given servers first, if there are any.
+func (n *node) start(t *testing.T, recovered ...raft.Server) {
 	n.attach(t, Config{Logs: n.logs, Snapshots: n.snapshots})
 	config := raft.DefaultConfig()
 	config.LocalID, config.LogLevel, config.TrailingLogs, config.ShutdownOnRemove = n.id, "WARN", 1, false
 	config.HeartbeatTimeout, config.ElectionTimeout, config.LeaderLeaseTimeout = 3*time.Second, 3*time.Second, 3*time.Second
+	if recovered != nil {
+		is(t, raft.RecoverCluster(config, &raft.MockFSM{}, n.logs, n.logs, n.snapshots, n.Transport, raft.Configuration{Servers: recovered}), nil)
+	}
 	var err error
 	n.fsm = &raft.MockFSM{}
 	n.raft, err = raft.NewRaft(config, n.fsm, n.logs, n.logs, n.snapshots, n.Transport)
@@ -85,9 +90,11 @@ func testCluster(t *testing.T, first, second, third *server) {
 	}
 
 	run("StatusFollowsElectionsUnderLoad", func(t *testing.T) {
+		load, stop := context.WithCancel(context.Background())
+		defer stop()
 		for _, n := range []*node{a, b, c} {
 			go func(r *raft.Raft) {
-				for ; t.Context().Err() == nil; time.Sleep(5 * time.Millisecond) {
+				for ; load.Err() == nil; time.Sleep(5 * time.Millisecond) {
 					r.Apply([]byte("load"), timeout)
 				}
 			}(n.raft)
@@ -172,5 +179,26 @@ func testCluster(t *testing.T, first, second, third *server) {
 		}
 		await(t, func() bool { return b.write(1) == nil || c.write(1) == nil })
 		equal(t, a.raft.VerifyLeader().Error() != nil, true)
+	})
+
+	t.Run("PeersFollowRecovery", func(t *testing.T) {
+		for _, n := range []*node{a, b, c} {
+			n.stop(t)
+		}
+		survivors := []raft.Server{{ID: a.id, Address: a.address}, {ID: b.id, Address: b.address}}
+		a.start(t, survivors...)
+		b.start(t, survivors...)
+		elect(t, a)
+		a.awaitPeers(t, "node-b")
+		b.awaitPeers(t, "node-a")
+	})
+	t.Run("PeersFollowRemovalThatNoFollowerReceives", func(t *testing.T) {
+		is(t, a.raft.DemoteVoter(b.id, 0, timeout).Error(), nil)
+		b.stop(t)
+		for range 2 * raft.DefaultConfig().MaxAppendEntries {
+			is(t, a.write(1), nil)
+		}
+		is(t, a.raft.RemoveServer(b.id, 0, timeout).Error(), nil)
+		a.awaitPeers(t)
 	})
 }

@@ -1,6 +1,6 @@
 module rafthttp.dev/sidecar/hashicorpraft
 
-go 1.26
+go 1.23
 
 require (
 	github.com/hashicorp/raft v1.7.2

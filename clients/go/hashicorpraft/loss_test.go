@@ -1,14 +1,15 @@
 package hashicorpraft
 
 import (
+	"context"
 	"testing"
 
 	"rafthttp.dev/sidecar"
 )
 
 func TestTooLargeFailsOnlyAppendsAndLowersLimitOnce(t *testing.T) {
-	transport := &Transport{session: t.Context(), pending: map[callKey]*call{}, sizeLimits: map[uint64]int{}}
-	start := func(kind uint64) *call { return transport.newCall(header{kind: kind, to: 2}) }
+	transport := &Transport{session: context.Background(), members: &membership{}, pending: map[callKey]*call{}, sizeLimits: map[uint64]int{}}
+	start := func(kind uint64) *call { return transport.newCall(header{kind: kind, to: 2}, nil) }
 	first, second, heartbeat := start(msgApp), start(msgApp), start(msgHeartbeat)
 	for range 2 { // One report for each append.
 		transport.onLoss(sidecar.Loss{Member: 2, Reason: "too_large"})

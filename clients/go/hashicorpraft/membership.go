@@ -47,16 +47,18 @@ type membership struct {
 	mu       sync.Mutex
 	suffrage map[uint64]raft.ServerSuffrage // nil while the configuration is unknown
 	peers    map[uint64]*peer
+	lastLed  time.Time // when a leader's request last arrived
 }
 
 type peer struct {
+	id       raft.ServerID
 	address  raft.ServerAddress
 	lastUsed time.Time
 }
 
 func newMembership(config Config, client *sidecar.Client) *membership {
 	m := &membership{config: config, client: client, log: cmp.Or(config.Sidecar.Logger, slog.Default()), peers: map[uint64]*peer{}}
-	m.observeEntries(nil)
+	m.reload()
 	go m.forgetIdlePeers()
 	return m
 }
@@ -66,8 +68,11 @@ func (m *membership) resolve(id raft.ServerID, address raft.ServerAddress) uint6
 	member := MemberID(id)
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if len(m.peers) == 0 { // No configuration has named the local server yet.
+		m.client.AddPeer(sidecar.Peer{ID: MemberID(m.config.ID), Name: string(m.config.ID)})
+	}
 	if p := m.peers[member]; p == nil || p.address != address {
-		m.peers[member] = &peer{address: address}
+		m.peers[member] = &peer{id: id, address: address}
 		m.client.AddPeer(m.describe(member))
 	}
 	m.peers[member].lastUsed = time.Now()
@@ -78,8 +83,36 @@ func (m *membership) resolve(id raft.ServerID, address raft.ServerAddress) uint6
 func (m *membership) touch(member uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.lastLed = time.Now()
 	if p := m.peers[member]; p != nil {
-		p.lastUsed = time.Now()
+		p.lastUsed = m.lastLed
+	}
+}
+
+// name returns a member's server ID for an error message, or else its member ID.
+func (m *membership) name(member uint64) string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if p := m.peers[member]; p != nil {
+		return string(p.id)
+	}
+	return strconv.FormatUint(member, 16)
+}
+
+// reload reads the configuration from the stores again, if there are any.
+func (m *membership) reload() {
+	m.logMu.Lock()
+	defer m.logMu.Unlock()
+	if m.config.Logs != nil {
+		m.restart()
+	}
+}
+
+// restart forgets the position of the configuration, and looks for it in the stores. m.logMu must be held.
+func (m *membership) restart() {
+	m.index, m.term = 0, 0
+	if err := m.load(); err != nil {
+		m.log.Warn("cannot read the stored Raft configuration", "error", err)
 	}
 }
 
@@ -92,10 +125,7 @@ func (m *membership) observeEntries(entries []*raft.Log) {
 	}
 	// The stores are empty until the cluster is bootstrapped, and a new leader can overwrite a configuration.
 	if m.index == 0 || slices.ContainsFunc(entries, overwrites) {
-		m.index, m.term = 0, 0
-		if err := m.load(); err != nil {
-			m.log.Warn("cannot read the stored Raft configuration", "error", err)
-		}
+		m.restart()
 	}
 	for _, entry := range entries {
 		if entry.Type == raft.LogConfiguration && entry.Index > m.index {
@@ -164,7 +194,7 @@ func (m *membership) adopt(configuration raft.Configuration, index, term uint64)
 	m.suffrage = map[uint64]raft.ServerSuffrage{}
 	for _, server := range configuration.Servers {
 		member := MemberID(server.ID)
-		m.suffrage[member], m.peers[member] = server.Suffrage, &peer{server.Address, time.Now()}
+		m.suffrage[member], m.peers[member] = server.Suffrage, &peer{server.ID, server.Address, time.Now()}
 	}
 	m.publish()
 }
@@ -175,6 +205,9 @@ func (m *membership) forgetIdlePeers() {
 		case <-ticks:
 		case <-m.client.Done():
 			return
+		}
+		if m.neglectsPeer() {
+			m.reload()
 		}
 		m.mu.Lock()
 		before := len(m.peers)
@@ -189,10 +222,23 @@ func (m *membership) forgetIdlePeers() {
 	}
 }
 
+// neglectsPeer reports whether Raft follows no leader, and yet does not call a configured peer. A leader may have removed
+// that peer with an entry that it has sent to no one, because all its followers are down.
+func (m *membership) neglectsPeer() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for member := range m.suffrage {
+		if p := m.peers[member]; p.id != m.config.ID && time.Since(p.lastUsed) > idleTimeout {
+			return time.Since(m.lastLed) > idleTimeout
+		}
+	}
+	return false
+}
+
 // publish replaces the sidecar's membership. m.mu must be held.
 func (m *membership) publish() {
 	local := MemberID(m.config.ID)
-	peers := []sidecar.Peer{{ID: local, Learner: !m.isVoter(local)}}
+	peers := []sidecar.Peer{{ID: local, Name: string(m.config.ID), Learner: !m.isVoter(local)}}
 	for member := range m.peers {
 		if member != local {
 			peers = append(peers, m.describe(member))
@@ -210,7 +256,7 @@ func (m *membership) describe(member uint64) sidecar.Peer {
 	default:
 		url = "http://" + url
 	}
-	return sidecar.Peer{ID: member, URLs: []string{url}, Learner: !m.isVoter(member)}
+	return sidecar.Peer{ID: member, Name: string(m.peers[member].id), URLs: []string{url}, Learner: !m.isVoter(member)}
 }
 
 func (m *membership) isVoter(member uint64) bool {

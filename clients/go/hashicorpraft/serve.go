@@ -11,6 +11,9 @@ import (
 	"rafthttp.dev/sidecar"
 )
 
+// How many responses are kept for repeating. An older request that is probed or duplicated reaches Raft again.
+const maxResponses = 4096
+
 // A handler serves the peers' calls. Each request has its own goroutine, so a busy Raft delays neither heartbeats nor
 // responses. Callers wait for their responses and requests expire, which bounds the number of goroutines.
 type handler struct{ *Transport }
@@ -36,14 +39,17 @@ func (t handler) Receive(session context.Context, m sidecar.Message) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	key := callKey{h.from, h.call}
-	if t.serving[key] {
-		return nil // A probe or a duplicate.
-	}
-	if h.probe {
-		t.respond(session, h, nil, raft.RPCResponse{Error: ErrLost}) // Follows the response, if there was one.
+	if response, ok := t.served[key]; ok {
+		if h.probe && response.Raftpb != nil {
+			t.client.Send(response)
+		}
 		return nil
 	}
-	t.serving[key] = true
+	if h.probe {
+		t.client.Send(encode(header{kind: responseKinds[h.kind], from: t.member, to: h.from, call: h.call, probe: true}, nil))
+		return nil
+	}
+	t.served[key] = sidecar.Message{}
 	var previous chan struct{}
 	served := make(chan struct{})
 	if h.kind == msgApp {
@@ -56,12 +62,11 @@ func (t handler) Receive(session context.Context, m sidecar.Message) error {
 		if previous != nil {
 			<-previous // It expires before this request does.
 		}
-		if session.Err() == nil {
-			t.respond(session, h, args, t.dispatch(ctx, h, raft.RPC{Command: args}))
+		result := raft.RPCResponse{Error: context.Cause(session)}
+		if result.Error == nil {
+			result = t.dispatch(ctx, h, raft.RPC{Command: args})
 		}
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		delete(t.serving, key)
+		t.respond(session, h, args, result)
 	}()
 	return nil
 }
@@ -105,7 +110,7 @@ func (t handler) receiveLargeAppend(session context.Context, h header, data io.R
 // dispatch passes a request to Raft and waits for the result.
 func (t handler) dispatch(ctx context.Context, h header, rpc raft.RPC) raft.RPCResponse {
 	if h.kind == msgApp || h.kind == msgHeartbeat || h.kind == msgSnap {
-		t.observeTerm(h.term) // Before Raft changes its log; see checkLeader.
+		t.observeTerm(h.term) // Before Raft changes its log; see isStale.
 		t.members.touch(h.from)
 	}
 	results := make(chan raft.RPCResponse, 1)
@@ -134,7 +139,7 @@ func (t handler) dispatch(ctx context.Context, h header, rpc raft.RPC) raft.RPCR
 
 // respond sends a result, unless the request's session has ended, and records any configuration that Raft accepted.
 func (t handler) respond(session context.Context, request header, args any, result raft.RPCResponse) {
-	h := header{kind: responseKinds[request.kind], from: t.member, to: request.from, call: request.call, probe: request.probe}
+	h := header{kind: responseKinds[request.kind], from: t.member, to: request.from, call: request.call}
 	if result.Error != nil {
 		h.reject, h.err, result.Response = true, []byte(cmp.Or(result.Error.Error(), "unknown error")), nil
 	}
@@ -154,11 +159,18 @@ func (t handler) respond(session context.Context, request header, args any, resu
 	case *raft.RequestVoteRequest:
 		// If a concurrent heartbeat raises the term, Raft grants the vote under the previous one, in which it may have
 		// voted for another candidate.
-		if resp, ok := result.Response.(*raft.RequestVoteResponse); ok && resp.Granted && resp.Term < args.Term {
-			resp.Term = args.Term
-		}
+		resp, ok := result.Response.(*raft.RequestVoteResponse)
+		h.unchecked = ok && resp.Granted && resp.Term < args.Term
+	}
+	key, response := callKey{h.to, h.call}, encode(h, result.Response)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.served[key], t.responded = response, append(t.responded, key)
+	if len(t.responded) > maxResponses {
+		delete(t.served, t.responded[0])
+		t.responded = t.responded[1:]
 	}
 	if session.Err() == nil {
-		t.client.Send(encode(h, result.Response))
+		t.client.Send(response)
 	}
 }

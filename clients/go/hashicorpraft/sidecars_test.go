@@ -6,6 +6,7 @@ package hashicorpraft
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -81,7 +83,7 @@ func (s *server) attach(t *testing.T, config Config) {
 }
 
 func (s *server) awaitSession(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), timeout)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	is(t, s.WaitConnected(ctx), nil)
 }
@@ -121,13 +123,19 @@ func (s *server) tap(t *testing.T, kind string) func(pattern string) {
 	}
 }
 
+type safetyReport struct {
+	Checked, Skipped int
+	Violations       []struct{ Property string }
+}
+
+func (s *server) safety(t *testing.T) (report safetyReport) {
+	is(t, json.Unmarshal(s.request(t, "GET", "/v1/safety", ""), &report), nil)
+	return report
+}
+
 // violations returns the violated safety properties.
 func (s *server) violations(t *testing.T) (properties []string) {
-	var report struct {
-		Checked    int
-		Violations []struct{ Property string }
-	}
-	is(t, json.Unmarshal(s.request(t, "GET", "/v1/safety", ""), &report), nil)
+	report := s.safety(t)
 	equal(t, report.Checked > 0, true)
 	for _, violation := range report.Violations {
 		properties = append(properties, violation.Property)
@@ -150,6 +158,27 @@ func (s *server) status(t *testing.T) raftStatus {
 	var status struct{ Raft raftStatus }
 	is(t, json.Unmarshal(s.request(t, "GET", "/v1/status", ""), &status), nil)
 	return status.Raft
+}
+
+// awaitPeers waits until the status names exactly the given peers.
+func (s *server) awaitPeers(t *testing.T, names ...string) {
+	t.Helper()
+	await(t, func() bool {
+		var status struct {
+			Peers []struct {
+				ID, Name string
+				Remote   bool
+			}
+		}
+		is(t, json.Unmarshal(s.request(t, "GET", "/v1/status", ""), &status), nil)
+		var found []string
+		for _, peer := range status.Peers {
+			if !peer.Remote {
+				found = append(found, cmp.Or(peer.Name, peer.ID))
+			}
+		}
+		return slices.Equal(found, names)
+	})
 }
 
 func awaitVoters(t *testing.T, voters int, servers ...*server) {

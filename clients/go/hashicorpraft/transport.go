@@ -60,6 +60,7 @@ type Transport struct {
 	members  *membership
 	consumer chan raft.RPC // unbuffered, so that no request outlives its session
 	closed   atomic.Bool   // set before Close ends the session
+	lastCall atomic.Uint64
 
 	// mu guards the fields below. It is never held while waiting for Raft or the sidecar.
 	mu          sync.Mutex
@@ -68,11 +69,11 @@ type Transport struct {
 	onHeartbeat func(raft.RPC)
 	term        uint64 // the highest term of a leader's request or of a local campaign
 	leaderTerm  uint64 // the highest term in which this server was the leader
-	lastCall    uint64
 	pending     map[callKey]*call
-	sizeLimits  map[uint64]int           // for the members that have rejected a message as too large
-	serving     map[callKey]bool         // the received requests that have no response yet
-	lastAppend  map[uint64]chan struct{} // closed when the member's latest append has been served
+	sizeLimits  map[uint64]int              // for the members that have rejected a message as too large
+	served      map[callKey]sidecar.Message // the recent requests, with their responses once Raft has returned them
+	responded   []callKey                   // the keys of those responses, oldest first
+	lastAppend  map[uint64]chan struct{}    // closed when the member's latest append has been served
 }
 
 var _ interface {
@@ -101,14 +102,14 @@ func New(config Config) (*Transport, error) {
 		member:      member,
 		consumer:    make(chan raft.RPC),
 		nextSession: make(chan struct{}),
-		// A random start keeps the call IDs of different processes apart. A response to an earlier process's heartbeat
-		// would otherwise satisfy VerifyLeader.
-		lastCall:   rand.Uint64() >> 1,
-		pending:    map[callKey]*call{},
-		sizeLimits: map[uint64]int{},
-		serving:    map[callKey]bool{},
-		lastAppend: map[uint64]chan struct{}{},
+		pending:     map[callKey]*call{},
+		sizeLimits:  map[uint64]int{},
+		served:      map[callKey]sidecar.Message{},
+		lastAppend:  map[uint64]chan struct{}{},
 	}
+	// A random start keeps the call IDs of different processes apart. A response to an earlier process's heartbeat would
+	// otherwise satisfy VerifyLeader.
+	t.lastCall.Store(rand.Uint64() >> 1)
 	options := config.Sidecar
 	options.Member, options.OnConnect, options.OnLoss = member, t.onConnect, t.onLoss
 
@@ -175,6 +176,7 @@ func (t *Transport) DecodePeer(encoded []byte) raft.ServerAddress { return raft.
 
 // SetHeartbeatHandler implements [raft.Transport]. Heartbeats never wait for other requests.
 func (t *Transport) SetHeartbeatHandler(handler func(raft.RPC)) {
+	t.members.reload() // NewRaft calls this method, after any BootstrapCluster or RecoverCluster has changed the stores.
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.onHeartbeat = handler
@@ -199,12 +201,11 @@ func (t *Transport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args
 	return t.send(header{kind: msgTimeoutNow, to: t.members.resolve(id, target), term: term}, args).wait(resp)
 }
 
-// InstallSnapshot implements [raft.Transport]. It streams the data, which can have any size.
+// InstallSnapshot implements [raft.Transport]. It streams the data, which can have any size. That size may differ from
+// args.Size, for example if a wrapper compresses the data.
 func (t *Transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	if err := t.checkLeader(args.Term, args.LastLogTerm); err != nil {
-		return err
-	}
-	return t.transfer(header{kind: msgSnap, to: t.members.resolve(id, target)}, args, data, args.Size).wait(resp)
+	h := header{kind: msgSnap, to: t.members.resolve(id, target), unchecked: t.isStale(args.Term, args.LastLogTerm)}
+	return t.transfer(h, args, data, args.Size).wait(resp)
 }
 
 func (t *Transport) observeTerm(term uint64) {
@@ -213,14 +214,11 @@ func (t *Transport) observeTerm(term uint64) {
 	t.term = max(t.term, term)
 }
 
-// checkLeader rejects the entries or snapshot of a deposed leader. Raft's replication goroutines outlive their term, and
-// then send a later leader's entries and commit index under the old term, which the safety checker would report.
-func (t *Transport) checkLeader(term, lastLogTerm uint64) error {
+// isStale reports whether a leader's request may contain a later leader's entries or commit index. Raft's replication
+// goroutines outlive their term, and then send those under the old one. The safety checker cannot judge such a request.
+func (t *Transport) isStale(term, lastLogTerm uint64) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.term = max(t.term, term, lastLogTerm); term < t.term {
-		return fmt.Errorf("cannot replicate in term %d, because term %d has begun: %w", term, t.term, raft.ErrNotLeader)
-	}
-	t.leaderTerm = term
-	return nil
+	t.term, t.leaderTerm = max(t.term, term), max(t.leaderTerm, term)
+	return term < t.term || term < lastLogTerm
 }

@@ -40,6 +40,9 @@ const (
 // WIRE: the context of a MsgVote starts with this if a leadership transfer caused the election.
 const campaignTransfer = "CampaignTransfer"
 
+// WIRE: the safety checker skips and counts a message whose context ends with this.
+const uncheckedMark = "Unchecked"
+
 var responseKinds = map[uint64]uint64{
 	msgApp: msgAppResp, msgSnap: msgAppResp, msgHeartbeat: msgHeartbeatResp, msgVote: msgVoteResp, msgPreVote: msgPreVoteResp,
 	msgTimeoutNow: msgTransferLeader, // raftpb has no response to it, and this type is otherwise unused.
@@ -68,8 +71,9 @@ type header struct {
 
 	call        uint64
 	err         []byte // why the call failed
-	probe       bool   // a probe, or the response that the probed call is unknown
+	probe       bool   // a probe, or the response that the probed request has not arrived
 	largeAppend bool   // a MsgSnap whose data is a MsgApp
+	unchecked   bool   // the safety checker cannot judge the message; not decoded
 }
 
 // A layout describes a protobuf message for both encoding and decoding. Element n is the location of field n: a pointer
@@ -138,6 +142,9 @@ func encode(h header, body any) sidecar.Message {
 	}
 	pb, context := layouts(&h, body, &encodedContext)
 	encodedContext = context.append(encodedContext)
+	if h.unchecked { // As a last field, which decode skips.
+		encodedContext = protowire.AppendString(protowire.AppendTag(encodedContext, 15, protowire.BytesType), uncheckedMark)
+	}
 	return sidecar.Message{Member: h.to, Raftpb: pb.append(make([]byte, 0, requestOverhead)), Bulk: h.kind == msgApp}
 }
 

@@ -36,7 +36,7 @@ func TestEveryFieldSurvivesEncoding(t *testing.T) {
 		full, reused := reflect.New(kind), reflect.New(kind).Interface()
 		fill(full.Elem(), new(int64))
 		for _, sent := range []any{full.Interface(), zero} {
-			encoded := encode(header{call: 7}, sent).Raftpb
+			encoded := encode(header{call: 7, unchecked: true}, sent).Raftpb
 			h, err := decode(encoded, reused)
 			is(t, err, nil)
 			_, err = decode(encoded[:len(encoded)-1], nil)
@@ -51,7 +51,7 @@ func TestEveryFieldSurvivesEncoding(t *testing.T) {
 func TestSizeEstimateIsUpperBound(t *testing.T) {
 	var args raft.AppendEntriesRequest
 	fill(reflect.ValueOf(&args).Elem(), new(int64))
-	size := len(encode(header{kind: msgApp, from: 1 << 63, to: 1 << 63, call: 1 << 63}, &args).Raftpb)
+	size := len(encode(header{kind: msgApp, from: 1 << 63, to: 1 << 63, call: 1 << 63, unchecked: true}, &args).Raftpb)
 	equal(t, entriesWithin(&args, size-1) < len(args.Entries), true)
 }
 
