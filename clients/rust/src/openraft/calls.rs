@@ -3,17 +3,18 @@
 use std::collections::HashMap;
 use std::hash::{BuildHasher, RandomState};
 use std::io;
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 
 use log::warn;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::time::timeout;
 
-use super::TypeConfig;
+use super::peers::Peers;
 use super::wire::{Body, Entry, Response, Route};
-use crate::{Client, Error, Loss, Priority, Result};
+use super::{MemberId, TypeConfig};
+use crate::{Client, Error, Loss, Message, Priority, Result};
 
 const TOO_LARGE: &str = "too_large";
 
@@ -25,6 +26,7 @@ type Outcome<C> = std::result::Result<(u64, Response<C>), String>;
 pub(super) struct Calls<C: TypeConfig> {
     pub(super) client: Client,
     pub(super) local: u64,
+    pub(super) peers: Arc<Peers>,
     next_id: AtomicU64,
     pending: Mutex<HashMap<u64, Pending<C>>>,
 }
@@ -40,20 +42,23 @@ impl<C: TypeConfig> Calls<C> {
     pub(super) fn new(client: Client, local: u64) -> Calls<C> {
         // Start at a random ID: a response to an earlier process could otherwise confirm a deposed leader's read.
         let next_id = RandomState::new().hash_one(SystemTime::now()).into();
-        Calls { client, local, next_id, pending: Mutex::default() }
+        Calls { peers: Arc::new(Peers::new(client.clone(), local)), client, local, next_id, pending: Mutex::default() }
     }
 
-    pub(super) fn open(&self, member: u64, priority: Priority) -> Call<'_, C> {
+    pub(super) fn open(&self, target: &C::NodeId, priority: Priority) -> Call<'_, C> {
+        let (member, target) = (target.member_id(), target.clone());
         let (call, (sender, outcomes)) = (self.next_id.fetch_add(1, Ordering::Relaxed), unbounded_channel());
         self.pending.lock().unwrap().insert(call, Pending { member, priority, outcomes: sender });
-        Call { calls: self, route: Route { member, call, sequence: 0 }, outcomes, was_too_large: false }
+        Call { calls: self, target, route: Route { member, call, sequence: 0 }, outcomes, was_too_large: false }
     }
 
-    pub(super) fn respond(&self, route: Route, response: Response<C>) {
-        match Body::Response(response).encode(self.local, route, Vec::new()) {
-            Ok(message) => self.client.send(message, Priority::Urgent),
-            Err(error) => warn!("cannot encode a response to member {:x}: {error}", route.member),
-        }
+    /// Sends a response, and returns it for repeating.
+    pub(super) fn respond(&self, route: Route, response: Response<C>) -> Option<Message> {
+        Body::Response(response)
+            .encode(self.local, route, Vec::new())
+            .inspect(|message| self.client.send(message.clone(), Priority::Urgent))
+            .inspect_err(|error| warn!("cannot encode a response to member {:x}: {error}", route.member))
+            .ok()
     }
 
     pub(super) fn on_response(&self, route: Route, response: Response<C>) {
@@ -81,6 +86,7 @@ impl<C: TypeConfig> Calls<C> {
 /// One or more requests to a member. Responses are ignored once it is dropped.
 pub(super) struct Call<'a, C: TypeConfig> {
     calls: &'a Calls<C>,
+    target: C::NodeId,
     /// The route of the next request.
     pub(super) route: Route,
     outcomes: UnboundedReceiver<Outcome<C>>,
@@ -89,12 +95,18 @@ pub(super) struct Call<'a, C: TypeConfig> {
 }
 
 impl<C: TypeConfig> Call<'_, C> {
-    pub(super) fn send(&self, body: &Body<C>, entries: Vec<Entry>) -> Result<()> {
+    /// Sends a request, and returns it for [`Call::repeat`].
+    pub(super) fn send(&self, body: &Body<C>, entries: Vec<Entry>) -> Result<Message> {
         if !self.calls.client.is_connected() {
             return Err(Error::Disconnected);
         }
-        self.calls.client.send(body.encode(self.calls.local, self.route, entries)?, body.priority());
-        Ok(())
+        let message = body.encode(self.calls.local, self.route, entries)?;
+        self.calls.client.send(message.clone(), body.priority());
+        Ok(message)
+    }
+
+    pub(super) fn repeat(&self, append: &Message) {
+        self.calls.client.send(append.clone(), Priority::Bulk);
     }
 
     /// Returns the next response and its sequence number. Cancel safe.
@@ -118,7 +130,7 @@ impl<C: TypeConfig> Call<'_, C> {
     }
 
     pub(super) fn error(&self, cause: &str) -> Error {
-        io::Error::other(format!("call to member {:x} failed: {cause}", self.route.member)).into()
+        io::Error::other(format!("call to node {} failed: {cause}", self.target)).into()
     }
 }
 

@@ -21,6 +21,7 @@
 
 mod calls;
 mod network;
+mod peers;
 mod pipeline;
 mod server;
 mod types;

@@ -21,9 +21,10 @@ use tokio::select;
 use tokio::time::timeout;
 
 use super::calls::Calls;
+use super::peers::Target;
 use super::pipeline::{MAX_MESSAGE_BYTES, Sender};
 use super::wire::{Body, Entry, HIGHER_VOTE, Response};
-use super::{MemberId, Server, SnapshotData, TypeConfig};
+use super::{Server, SnapshotData, TypeConfig};
 use crate::{Client, Config, Error, Priority, Result, Snapshot};
 
 /// openraft has one heartbeat in flight per follower. Repeating it for this many intervals lets a late response count,
@@ -70,7 +71,7 @@ impl<C: TypeConfig, S> Network<C, S> {
     ///
     /// Fails on a reported loss or after `limit`. The node may have received the request anyway.
     pub async fn forward(&self, target: &C::NodeId, request: impl Into<Bytes>, limit: Duration) -> Result<Bytes> {
-        let mut call = self.calls.open(target.member_id(), Priority::Bulk);
+        let mut call = self.calls.open(target, Priority::Bulk);
         call.send(&Body::Forward, vec![Entry { data: request.into(), ..Entry::default() }])?;
         match call.receive_within(limit).await? {
             Response::Forward(data) => Ok(data),
@@ -82,9 +83,9 @@ impl<C: TypeConfig, S> Network<C, S> {
 impl<C: TypeConfig, S: SnapshotData> RaftNetworkFactory<C> for Network<C, S> {
     type Network = Connection<C, S>;
 
-    async fn new_client(&mut self, target: C::NodeId, _: &C::Node) -> Connection<C, S> {
-        let (network, member) = (self.clone(), target.member_id());
-        Connection { network, member, is_for_heartbeats: false, message_bytes: MAX_MESSAGE_BYTES }
+    async fn new_client(&mut self, target: C::NodeId, node: &C::Node) -> Connection<C, S> {
+        let (network, _peer) = (self.clone(), self.calls.peers.connect::<C>(&target, node));
+        Connection { network, target, _peer, is_for_heartbeats: false, message_bytes: MAX_MESSAGE_BYTES }
     }
 
     async fn new_heartbeat_client(&mut self, target: C::NodeId, node: &C::Node) -> Connection<C, S> {
@@ -96,7 +97,8 @@ impl<C: TypeConfig, S: SnapshotData> RaftNetworkFactory<C> for Network<C, S> {
 #[derive(Debug)]
 pub struct Connection<C: TypeConfig, S> {
     network: Network<C, S>,
-    member: u64,
+    target: C::NodeId,
+    _peer: Option<Target>,
     is_for_heartbeats: bool,
     /// The size limit for the entries in a message.
     message_bytes: usize,
@@ -109,7 +111,10 @@ fn rpc_error<C: TypeConfig>(error: Error) -> RPCError<C> {
 impl<C: TypeConfig, S: SnapshotData> Connection<C, S> {
     /// Sends a request once per interval until the first response arrives.
     async fn call(&self, request: Body<C>, interval: Duration, attempts: u32) -> Result<Response<C>> {
-        let mut call = self.network.calls.open(self.member, Priority::Urgent);
+        let calls = &self.network.calls;
+        // A node that has just started campaigns before it has a session.
+        timeout(interval, calls.client.connected()).await.map_err(|_| Error::Disconnected)??;
+        let mut call = calls.open(&self.target, Priority::Urgent);
         for _ in 0..attempts {
             call.send(&request, Vec::new())?;
             if let Ok(received) = timeout(interval, call.receive()).await {
@@ -131,7 +136,7 @@ impl<C: TypeConfig, S: SnapshotData> Connection<C, S> {
         let (calls, mut data) = (&self.network.calls, snapshot.snapshot);
         let size = Some(data.seek(SeekFrom::End(0)).await?);
         data.rewind().await?;
-        let mut call = calls.open(self.member, Priority::Urgent);
+        let mut call = calls.open(&self.target, Priority::Urgent);
         let message = Body::<C>::Snapshot(vote.clone(), snapshot.meta).encode(calls.local, call.route, Vec::new())?;
         // The recipient accepts the transfer only after Raft has installed the snapshot under this vote. A higher vote
         // arrives in a separate response.
@@ -178,7 +183,7 @@ impl<C: TypeConfig, S: SnapshotData> RaftNetworkV2<C> for Connection<C, S> {
             // Leave room for the header.
             self.message_bytes = self.message_bytes.min(limit as usize / 2);
         }
-        let sender = Sender::new(calls.open(self.member, Priority::Bulk), input, &mut self.message_bytes);
+        let sender = Sender::new(calls.open(&self.target, Priority::Bulk), input, &mut self.message_bytes);
         let results = stream::unfold(Some(sender), |sender| async move {
             let mut sender = sender?;
             let result = sender.next().await.map_err(rpc_error).transpose()?;

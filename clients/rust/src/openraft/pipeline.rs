@@ -1,9 +1,9 @@
-//! Pipelined appends. Requests and responses are numbered, so that either side detects a gap.
+//! Pipelined appends. Requests and responses are numbered, so that each side restores their order and ignores
+//! duplicates. A gap never fails the call, because the message may only be late; a probe has it repeated instead.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::mem;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -21,7 +21,7 @@ use tokio::time::{Instant, sleep_until};
 use super::TypeConfig;
 use super::calls::{Call, Calls};
 use super::wire::{Body, Entry, Response, Route};
-use crate::Result;
+use crate::{Message, Priority, Result};
 
 /// The size at which a request is split. A heartbeat can wait for one message in the session.
 const SPLIT_BYTES: usize = 512 << 10;
@@ -33,10 +33,10 @@ const ENTRY_OVERHEAD: usize = 40;
 /// The limits on unanswered appends. The windows of at least four followers fit in the client's queue.
 const WINDOW_BYTES: usize = 4 << 20;
 const WINDOW_MESSAGES: usize = 256;
-/// How long to wait for a response before sending a probe, which reveals whether the last message was lost.
+/// How long to wait for a response before sending a probe.
 const PROBE_INTERVAL: Duration = Duration::from_millis(250);
 /// Replaces openraft's timeout of less than a heartbeat interval, which a large append would exceed on every attempt.
-/// It can be long, because losses are detected without it.
+/// It can be long, because losses are repaired without it.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The leader's side of a pipeline.
@@ -48,8 +48,8 @@ pub(super) struct Sender<'a, C: TypeConfig, I> {
     rest: Option<AppendEntriesRequest<C>>,
     /// The unsent data of its first entry, if that exceeds the size limit.
     fragments: Bytes,
-    /// The vote and size of each unanswered append.
-    in_flight: VecDeque<(VoteOf<C>, usize)>,
+    /// The appends whose results have not been returned, each with its response if that has arrived.
+    in_flight: VecDeque<(Message, Option<Response<C>>)>,
 }
 
 impl<'a, C: TypeConfig, I: Stream<Item = AppendEntriesRequest<C>> + Unpin> Sender<'a, C, I> {
@@ -68,9 +68,13 @@ impl<'a, C: TypeConfig, I: Stream<Item = AppendEntriesRequest<C>> + Unpin> Sende
     pub(super) async fn next(&mut self) -> Result<Option<AppendResult<C>>> {
         let (mut since, mut waited) = (Instant::now(), PROBE_INTERVAL);
         loop {
+            if let Some(response) = self.in_flight.front_mut().and_then(|(_, response)| response.take()) {
+                self.in_flight.pop_front();
+                return response.into_append().map(Some);
+            }
             let is_idle = self.in_flight.is_empty();
             let has_room = self.in_flight.len() < WINDOW_MESSAGES
-                && self.in_flight.iter().map(|(_, bytes)| bytes).sum::<usize>() < WINDOW_BYTES;
+                && self.in_flight.iter().map(|(append, _)| append.raftpb.len()).sum::<usize>() < WINDOW_BYTES;
             if let Some(request) = self.rest.take_if(|_| has_room) {
                 since = if is_idle { Instant::now() } else { since };
                 self.send(request)?;
@@ -86,9 +90,7 @@ impl<'a, C: TypeConfig, I: Stream<Item = AppendEntriesRequest<C>> + Unpin> Sende
                         // The recipient's limit is lower than ours, and unknown.
                         *self.message_bytes /= 2;
                     }
-                    if let Some(result) = self.on_response(received?)? {
-                        return Ok(Some(result));
-                    }
+                    self.on_response(received?);
                 }
                 request = self.input.next(), if has_room && !self.input.is_done() => self.rest = request,
                 () = sleep_until(since + waited), if !is_idle => {
@@ -96,7 +98,7 @@ impl<'a, C: TypeConfig, I: Stream<Item = AppendEntriesRequest<C>> + Unpin> Sende
                         return Err(self.call.timed_out(TIMEOUT));
                     }
                     waited += PROBE_INTERVAL;
-                    self.call.send(&Body::Probe(self.in_flight[0].0.clone()), Vec::new())?;
+                    self.call.send(&Body::Probe(self.oldest()), Vec::new())?;
                 }
             }
         }
@@ -110,8 +112,7 @@ impl<'a, C: TypeConfig, I: Stream<Item = AppendEntriesRequest<C>> + Unpin> Sende
             for entry in unsent {
                 let entry = Entry::encode::<C>(entry)?;
                 bytes += entry.data.len() + ENTRY_OVERHEAD;
-                // WIRE: raftpb's log starts at 1, so the safety checker skips a message that contains entry 0.
-                if entries.last().is_some_and(|last| bytes > limit.min(SPLIT_BYTES) || last.index == 0) {
+                if !entries.is_empty() && bytes > limit.min(SPLIT_BYTES) {
                     break;
                 }
                 entries.push(entry);
@@ -127,7 +128,7 @@ impl<'a, C: TypeConfig, I: Stream<Item = AppendEntriesRequest<C>> + Unpin> Sende
     /// Sends one message, and keeps the rest of the request.
     fn send(&mut self, mut request: AppendEntriesRequest<C>) -> Result<()> {
         let entries = self.encode(&request.entries)?;
-        let (bytes, continues) = (entries.iter().map(|entry| entry.data.len()).sum(), !self.fragments.is_empty());
+        let continues = !self.fragments.is_empty();
         let header = AppendEntriesRequest {
             vote: request.vote.clone(),
             prev_log_id: request.prev_log_id.clone(),
@@ -137,30 +138,39 @@ impl<'a, C: TypeConfig, I: Stream<Item = AppendEntriesRequest<C>> + Unpin> Sende
         if !continues {
             request.prev_log_id = request.entries.drain(..entries.len()).next_back().map(|entry| entry.log_id());
         }
-        self.call.send(&Body::Append { request: header, continues }, entries)?;
+        let append = self.call.send(&Body::Append { request: header, continues }, entries)?;
         self.call.route.sequence += 1;
-        self.in_flight.push_back((request.vote.clone(), bytes));
+        self.in_flight.push_back((append, None));
         self.rest = Some(request).filter(|rest| !rest.entries.is_empty());
         Ok(())
     }
 
-    fn on_response(&mut self, (sequence, response): (u64, Response<C>)) -> Result<Option<AppendResult<C>>> {
-        let expected = self.call.route.sequence - self.in_flight.len() as u64;
+    fn oldest(&self) -> u64 {
+        self.call.route.sequence - self.in_flight.len() as u64
+    }
+
+    fn on_response(&mut self, (sequence, response): (u64, Response<C>)) {
+        let Some(position) = sequence.checked_sub(self.oldest()) else { return };
+        let mut from_there = self.in_flight.iter_mut().skip(position.try_into().unwrap_or(usize::MAX));
         match response {
-            Response::Gap => Err(self.call.error("a request was lost")),
-            _ if sequence > expected => Err(self.call.error("a response was lost")),
-            Response::Probe => Ok(None),
-            _ if sequence < expected => Ok(None),
-            response => self.in_flight.pop_front().map(|_| response.into_append()).transpose(),
+            Response::Missing => from_there.for_each(|(append, _)| self.call.repeat(append)),
+            response => from_there.next().map_or((), |(_, slot)| *slot = Some(response)),
         }
     }
 }
 
-/// The follower's side of a pipeline. The sender's window bounds its queue.
+/// An append as it arrives: its header, its entries, and whether the next one continues its last entry.
+pub(super) type Append<C> = (AppendEntriesRequest<C>, Vec<Entry>, bool);
+
+/// The follower's side of a pipeline. The sender's window bounds its queues.
 pub(super) struct Receiver<C: TypeConfig> {
-    pub(super) call: u64,
-    pub(super) received: u64,
-    answered: Arc<AtomicU64>,
+    calls: Arc<Calls<C>>,
+    /// The route of the next append for Raft.
+    pub(super) route: Route,
+    /// The appends that have overtaken it. Raft must not see them yet: the leader could take the conflict for a lost log.
+    early: BTreeMap<u64, Append<C>>,
+    /// The latest responses, with their sequence numbers.
+    responses: Arc<Mutex<VecDeque<(u64, Message)>>>,
     fragments: Vec<u8>,
     requests: UnboundedSender<AppendEntriesRequest<C>>,
     task: JoinHandle<()>,
@@ -170,49 +180,62 @@ impl<C: TypeConfig> Receiver<C> {
     pub(super) fn start(
         raft: &Raft<C, impl RaftStateMachine<C>>,
         calls: Arc<Calls<C>>,
-        mut route: Route,
+        route: Route,
         vote: VoteOf<C>,
     ) -> Receiver<C> {
-        let ((requests, mut queue), answered) = (unbounded_channel(), Arc::new(AtomicU64::new(0)));
+        let ((requests, mut queue), responses) = (unbounded_channel(), Arc::<Mutex<VecDeque<_>>>::default());
         let mut results = raft.stream_append(stream::poll_fn(move |cx| queue.poll_recv(cx))).boxed();
-        let progress = answered.clone();
+        let (route, responder, sent) = (Route { sequence: 0, ..route }, calls.clone(), responses.clone());
         let task = tokio::spawn(async move {
-            while let Some(result) = results.next().await {
-                let response = result.map(|result| Response::from_append(false, vote.clone(), result));
-                calls.respond(route, response.unwrap_or_else(|error| Response::Failed(error.to_string())));
-                route.sequence += 1;
-                // Publish after queueing the response, so that a probe's response cannot overtake it.
-                progress.store(route.sequence, Ordering::Release);
+            for sequence in 0.. {
+                let response = match results.next().await {
+                    Some(Ok(result)) => Response::from_append(false, vote.clone(), result),
+                    Some(Err(error)) => Response::Failed(error.to_string()),
+                    None => return,
+                };
+                let mut sent = sent.lock().unwrap();
+                if sent.len() == WINDOW_MESSAGES {
+                    sent.pop_front();
+                }
+                sent.extend(
+                    responder.respond(Route { sequence, ..route }, response).map(|message| (sequence, message)),
+                );
             }
         });
-        Receiver { call: route.call, received: 0, answered, fragments: Vec::new(), requests, task }
+        Receiver { calls, route, early: BTreeMap::new(), responses, fragments: Vec::new(), requests, task }
     }
 
-    pub(super) fn push(
-        &mut self,
-        mut request: AppendEntriesRequest<C>,
-        entries: Vec<Entry>,
-        continues: bool,
-    ) -> Result<()> {
-        for mut entry in entries {
-            if continues || !self.fragments.is_empty() {
-                self.fragments.extend_from_slice(&entry.data);
-                if continues {
-                    // Raft gets an empty append, so that every message has a response.
-                    break;
-                }
-                entry.data = mem::take(&mut self.fragments).into();
-            }
-            request.entries.push(entry.decode::<C>()?);
+    pub(super) fn push(&mut self, sequence: u64, append: Append<C>) -> Result<()> {
+        if sequence.checked_sub(self.route.sequence).is_some_and(|ahead| ahead < WINDOW_MESSAGES as u64) {
+            self.early.insert(sequence, append);
         }
-        self.received += 1;
-        // Raft closes the queue when it rejects a request, and that response ends the sender's call.
-        let _ = self.requests.send(request);
+        while let Some((mut request, entries, continues)) = self.early.remove(&self.route.sequence) {
+            for mut entry in entries {
+                if continues || !self.fragments.is_empty() {
+                    self.fragments.extend_from_slice(&entry.data);
+                    if continues {
+                        // Raft gets an empty append, so that every message has a response.
+                        break;
+                    }
+                    entry.data = mem::take(&mut self.fragments).into();
+                }
+                request.entries.push(entry.decode::<C>()?);
+            }
+            self.route.sequence += 1;
+            // Raft closes the queue when it rejects a request, and that response ends the sender's call.
+            let _ = self.requests.send(request);
+        }
         Ok(())
     }
 
-    pub(super) fn answered(&self) -> u64 {
-        self.answered.load(Ordering::Acquire)
+    /// Answers a probe from a sender that has sent the appends before `end`, and awaits the responses from `oldest` on.
+    pub(super) fn on_probe(&self, oldest: u64, end: u64) {
+        for (_, response) in self.responses.lock().unwrap().iter().filter(|(sequence, _)| *sequence >= oldest) {
+            self.calls.client.send(response.clone(), Priority::Urgent);
+        }
+        if self.route.sequence < end {
+            self.calls.respond(self.route, Response::Missing);
+        }
     }
 }
 

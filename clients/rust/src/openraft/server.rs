@@ -1,15 +1,13 @@
 //! The incoming calls.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
-use std::{io, mem, panic};
+use std::{io, panic};
 
 use bytes::Bytes;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::RaftError;
-use openraft::membership::RaftMembership;
-use openraft::metrics::RaftServerMetrics;
 use openraft::raft::AppendError;
 use openraft::storage::RaftStateMachine;
 use openraft::{Raft, ServerState, Snapshot};
@@ -20,9 +18,9 @@ use tokio::task::JoinSet;
 use super::calls::Calls;
 use super::pipeline::Receiver;
 use super::wire::{Body, HIGHER_VOTE, Response, Route};
-use super::{MemberId, PeerUrl, SnapshotData, TypeConfig};
+use super::{MemberId, SnapshotData, TypeConfig};
 use crate::throttle::Throttle;
-use crate::{Download, Error, Events, Message, Offer, Peer, Result};
+use crate::{Download, Error, Events, Message, Offer, Result};
 
 /// Bounds the heartbeats and votes that accumulate while Raft is stalled.
 const MAX_TASKS: usize = 4096;
@@ -97,9 +95,8 @@ impl<C: TypeConfig> Server<C> {
             return Err(Error::Config(format!("invalid member ID {actual:x}: node {id} is member {expected:x}")));
         }
         let (mut metrics, mut failures) = (raft.server_metrics(), Throttle::default());
-        let (pipelines, tasks, peers) = Default::default();
-        let mut dispatcher = Dispatcher { raft, calls, pipelines, tasks, peers };
-        dispatcher.update_peers(&metrics.borrow_watched());
+        let mut dispatcher = Dispatcher { raft, calls, pipelines: HashMap::new(), tasks: JoinSet::new() };
+        self.calls.peers.follow(&metrics.borrow_watched());
         loop {
             let mut result = Ok(());
             select! {
@@ -107,7 +104,7 @@ impl<C: TypeConfig> Server<C> {
                     if changed.is_err() || metrics.borrow_watched().state == ServerState::Shutdown {
                         return Ok(());
                     }
-                    dispatcher.update_peers(&metrics.borrow_watched());
+                    self.calls.peers.follow(&metrics.borrow_watched());
                 }
                 Some(joined) = dispatcher.tasks.join_next() => match joined {
                     Err(error) if error.is_panic() => panic::resume_unwind(error.into_panic()),
@@ -146,59 +143,37 @@ struct Dispatcher<C: TypeConfig, M: RaftStateMachine<C>> {
     pipelines: HashMap<u64, Receiver<C>>,
     /// The other calls in progress. An error includes the sender.
     tasks: JoinSet<std::result::Result<(), (u64, Error)>>,
-    peers: BTreeMap<u64, Peer>,
 }
 
 impl<C: TypeConfig, M: RaftStateMachine<C, SnapshotData: SnapshotData>> Dispatcher<C, M> {
-    /// Sets the sidecar's peers. A former member is not marked as removed, so it can return under the same ID.
-    fn update_peers(&mut self, metrics: &RaftServerMetrics<C>) {
-        let (current, mut peers) = (metrics.membership_config.membership(), BTreeMap::new());
-        // The leader replicates to a departing node until its removal is committed.
-        for membership in [metrics.committed_membership_config.membership(), current] {
-            for id in membership.node_ids() {
-                let url = match membership.get_node(&id).map_or("", |node| node.node.peer_url()) {
-                    "" => return,
-                    url if url.contains("://") => url.to_owned(),
-                    address => format!("http://{address}"),
-                };
-                let is_learner = current.get_node(&id).is_none_or(|node| node.is_learner());
-                peers.insert(id.member_id(), Peer::new(id.member_id(), [url]).learner(is_learner));
-            }
-        }
-        if peers.is_empty() {
-            return;
-        }
-        // The sidecar would count an unlisted local member as a voter.
-        peers.entry(self.calls.local).or_insert(Peer::new(self.calls.local, None::<String>).learner(true));
-        if mem::replace(&mut self.peers, peers) != self.peers {
-            self.calls.client.set_peers(self.peers.values().cloned(), []);
-        }
-    }
-
     fn dispatch(&mut self, message: &Message, on_event: impl FnOnce(Event<C>)) -> Result<()> {
         let (route, body, mut entries) = Body::<C>::decode(message)?;
         let (raft, calls) = (self.raft.clone(), self.calls.clone());
-        if let Body::Append { request, .. } = &body
-            && route.sequence == 0
-            && self.pipeline(route).is_none()
-        {
-            self.pipelines.insert(route.member, Receiver::start(&raft, calls.clone(), route, request.vote.clone()));
-        }
         match body {
             Body::Response(response) => calls.on_response(route, response),
-            Body::Append { request, continues } => match self.pipeline(route) {
-                Some(pipeline) if pipeline.received == route.sequence => {
-                    let reject = |error: &_| calls.respond(route, Response::Failed(format!("invalid entry: {error}")));
-                    pipeline.push(request, entries, continues).inspect_err(reject)?;
+            Body::Append { request, continues } => {
+                if self.pipelines.get(&route.member).is_none_or(|latest| route.supersedes(latest.route)) {
+                    let pipeline = Receiver::start(&raft, calls.clone(), route, request.vote.clone());
+                    self.pipelines.insert(route.member, pipeline);
                 }
-                Some(_duplicate) => {}
-                // Raft must not see appends out of order: the leader could mistake the conflict for a lost log.
-                None => calls.respond(route, Response::Gap),
-            },
-            Body::Probe(_) => match self.pipeline(route) {
-                Some(pipeline) => calls.respond(Route { sequence: pipeline.answered(), ..route }, Response::Probe),
-                None => calls.respond(route, Response::Gap),
-            },
+                if let Some(pipeline) = self.pipeline(route) {
+                    let reject =
+                        |error: &_| drop(calls.respond(route, Response::Failed(format!("invalid entry: {error}"))));
+                    pipeline.push(route.sequence, (request, entries, continues)).inspect_err(reject)?;
+                }
+            }
+            Body::Probe(oldest) => {
+                let is_new = self.pipelines.get(&route.member).is_none_or(|latest| route.supersedes(latest.route));
+                match self.pipeline(route) {
+                    Some(pipeline) if pipeline.route.sequence >= oldest => pipeline.on_probe(oldest, route.sequence),
+                    None if is_new && oldest == 0 => {
+                        drop(calls.respond(Route { sequence: 0, ..route }, Response::Missing))
+                    }
+                    _ => drop(
+                        calls.respond(route, Response::Failed("the node has restarted, or serves a later call".into())),
+                    ),
+                }
+            }
             Body::Heartbeat(request) => self.spawn(route, async move {
                 Ok(Response::from_append(true, request.vote.clone(), raft.append_entries(request).await?))
             }),
@@ -218,10 +193,8 @@ impl<C: TypeConfig, M: RaftStateMachine<C, SnapshotData: SnapshotData>> Dispatch
         Ok(())
     }
 
-    /// Returns a request's pipeline if all earlier requests have arrived.
     fn pipeline(&mut self, route: Route) -> Option<&mut Receiver<C>> {
-        let latest = self.pipelines.get_mut(&route.member);
-        latest.filter(|pipeline| pipeline.call == route.call && pipeline.received >= route.sequence)
+        self.pipelines.get_mut(&route.member).filter(|pipeline| pipeline.route.call == route.call)
     }
 
     fn spawn<F>(&mut self, route: Route, response: F)
@@ -230,7 +203,8 @@ impl<C: TypeConfig, M: RaftStateMachine<C, SnapshotData: SnapshotData>> Dispatch
     {
         let calls = self.calls.clone();
         if self.tasks.len() >= MAX_TASKS {
-            return calls.respond(route, Response::Failed(format!("{MAX_TASKS} calls are waiting for Raft")));
+            calls.respond(route, Response::Failed(format!("{MAX_TASKS} calls are waiting for Raft")));
+            return;
         }
         self.tasks.spawn(async move {
             calls.respond(route, response.await.unwrap_or_else(|error| Response::Failed(error.to_string())));

@@ -104,6 +104,14 @@ pub(super) struct Route {
     pub(super) sequence: u64,
 }
 
+impl Route {
+    /// Returns whether this call began after the other one, or in another process. Each process counts its calls from a
+    /// random number, so an ID that is only slightly lower belongs to an earlier call.
+    pub(super) fn supersedes(self, other: Route) -> bool {
+        other.call.wrapping_sub(self.call) > u64::from(u32::MAX)
+    }
+}
+
 /// The call ID, the sequence number and the body.
 type Header<B> = (u64, u64, B);
 
@@ -116,8 +124,8 @@ pub(super) enum Body<C: TypeConfig> {
         request: AppendEntriesRequest<C>,
         continues: bool,
     },
-    /// Asks whether all appends before its sequence number have arrived. Raft does not see it.
-    Probe(VoteOf<C>),
+    /// Asks again for the responses from the given sequence number on. Raft does not see it.
+    Probe(u64),
     Heartbeat(AppendEntriesRequest<C>),
     Vote(VoteRequest<C>),
     PreVote(VoteRequest<C>),
@@ -137,10 +145,8 @@ pub(super) enum Response<C: TypeConfig> {
         result: StreamAppendResult<C>,
         hint: Option<Vec<LogIdOf<C>>>,
     },
-    /// All appends have arrived, and those before this response's sequence number have been answered.
-    Probe,
-    /// An append has not arrived.
-    Gap,
+    /// The append with this response's sequence number has not arrived.
+    Missing,
     Vote(VoteResponse<C>),
     PreVote(VoteResponse<C>),
     Transfer(TransferLeaderResponse<C>),
@@ -184,7 +190,7 @@ impl Raftpb {
         };
         match body {
             Body::Append { request, .. } => append(MSG_APP, request),
-            Body::Probe(vote) => new(MSG_APP, vote, None),
+            Body::Probe(_) => Raftpb::without_term(MSG_APP, false),
             Body::Heartbeat(request) => {
                 let message = append(MSG_HEARTBEAT, request);
                 // WIRE: a heartbeat's commit index is capped at the follower's match index.
@@ -223,8 +229,7 @@ impl Raftpb {
                     },
                 }
             }
-            Response::Probe => Raftpb::without_term(MSG_APP_RESP, false),
-            Response::Gap => Raftpb::without_term(MSG_APP_RESP, true),
+            Response::Missing => Raftpb::without_term(MSG_APP_RESP, true),
             Response::Vote(response) => new(MSG_VOTE_RESP, &response.vote, None, !response.vote_granted),
             Response::PreVote(response) => new(MSG_PRE_VOTE_RESP, &response.vote, None, !response.vote_granted),
             Response::Transfer(result) => Raftpb::without_term(MSG_READ_INDEX_RESP, result.is_err()),

@@ -8,7 +8,7 @@ use openraft::errors::{ReplicationClosed, StreamingError};
 use openraft::network::RPCOption;
 use openraft::raft::{AppendEntriesRequest, AppendError, VoteRequest};
 use openraft::type_config::alias::LogIdOf;
-use openraft::{Entry, LogId, RaftNetworkV2, Snapshot, SnapshotMeta};
+use openraft::{Entry, LogId, RaftNetworkFactory, RaftNetworkV2, Snapshot, SnapshotMeta};
 use serde_json::json;
 use tokio::{join, select};
 
@@ -28,7 +28,7 @@ fn append(leader: &Member<Advanced>, index: u64) -> AppendEntriesRequest<Advance
 
 #[tokio::test]
 #[ignore = "run by RustClientIT"]
-async fn pipelines_appends_and_fails_on_gaps() {
+async fn pipelines_appends_despite_loss_and_reordering() {
     let [a, b] = start().await;
     let mut connection = a.connect(&b).await;
     let mut send = async |count| {
@@ -45,29 +45,40 @@ async fn pipelines_appends_and_fails_on_gaps() {
     a.sidecar.set_faults(json!([{"action": "duplicate"}])).await;
     assert_eq!(send(600).await.unwrap(), Vec::from_iter(0..600));
 
-    for (action, kind, count, expected) in [
-        ("drop", "MsgApp", 1, "a request was lost"),
-        ("drop", "MsgApp", 3, "a request was lost"),
-        ("reorder", "MsgApp", 3, "a request was lost"),
-        ("drop", "MsgAppResp", 1, "a response was lost"),
-        ("drop", "MsgAppResp", 3, "a response was lost"),
-    ] {
-        a.sidecar.set_faults(json!([])).await;
-        assert_eq!(send(3).await.unwrap(), [0, 1, 2]);
-        let mut rule = json!({"action": action, "types": [kind], "limit": 1});
-        if action == "reorder" {
-            rule["delay"] = json!("10s");
+    for kind in ["MsgApp", "MsgAppResp"] {
+        for mut rule in [
+            json!({"action": "drop", "limit": 1}),
+            json!({"action": "drop", "probability": 0.3}),
+            json!({"action": "reorder", "delay": "400ms"}),
+            json!({"action": "delay", "delay": "1ms", "jitter": "700ms"}),
+        ] {
+            rule["types"] = json!([kind]);
+            for count in [1, 20] {
+                a.sidecar.set_faults(json!([rule])).await;
+                assert_eq!(send(count).await.expect(&rule.to_string()), Vec::from_iter(0..count));
+            }
         }
-        a.sidecar.set_faults(json!([rule])).await;
-        let error = send(count).await.unwrap_err().to_string();
-        assert!(error.contains(expected), "{action} {kind} of {count}: {error}");
     }
 
+    a.sidecar.set_faults(json!([])).await;
     let mut tap = a.sidecar.tap().await;
     let requests = stream::iter([append(&a, 701), append(&a, 702)]);
     let results: Vec<_> = connection.stream_append(requests, RPCOption::new(FOREVER)).await.unwrap().collect().await;
     assert!(matches!(results[..], [Ok(Err(AppendError::Conflict { hint: Some(_), .. }))]), "{results:?}");
     tap.expect(&["MsgAppResp", "index 700", "rejected"]).await;
+}
+
+#[tokio::test]
+#[ignore = "run by RustClientIT"]
+async fn states_and_names_peer_before_first_call() {
+    let [a, b] = start::<Advanced, 2>().await;
+    soon(a.network.client().set_peers([], [])).await.unwrap();
+
+    let mut connection = a.network.clone().new_client(b.id.clone(), &b.address).await;
+    let request = VoteRequest::new(a.vote(1, false), None);
+
+    assert!(soon(connection.vote(request, RPCOption::new(FOREVER))).await.unwrap().vote_granted);
+    assert_eq!(a.sidecar.get("/v1/status").await["peers"][0]["name"], b.id);
 }
 
 #[tokio::test]

@@ -134,9 +134,8 @@ pub async fn start<C: Types, const N: usize>() -> [Member<C>; N] {
         fs::create_dir_all(&directory).unwrap();
         let (mut command, log) = (rafthttp(), File::create(directory.join("log")).unwrap());
         command.args(["sidecar", "--cluster-id=1", "--enable-faults", "--check-safety", "--listen-node", &url]);
-        command.arg(format!("--member-id={:x}", id.member_id())).arg("--snapshot-dir").arg(directory.join("snapshots"));
-        command
-            .args((0..N).map(|j| format!("--peer={:x}=http://{}", format!("node-{j}").member_id(), addresses[j][0])));
+        command.args(["--server-id", &id, "--snapshot-dir"]).arg(directory.join("snapshots"));
+        command.args((0..N).map(|j| format!("--peer=node-{j}=http://{}", addresses[j][0])));
         let process = command.stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap();
         let (sidecar, memory) = (Sidecar { command, process, url }, Memory::default());
         let (raft, network, events) = start_node(&id, &sidecar.url, &memory).await;
