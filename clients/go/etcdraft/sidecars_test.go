@@ -86,7 +86,7 @@ func TestWithSidecars(t *testing.T) {
 		TLS: &tls.Config{RootCAs: roots}, OnLoss: func(loss sidecar.Loss) { losses <- loss }}
 	config2 := sidecar.Config{URL: "unix:" + filepath.Join(dir, "2.sock"), Member: 2, Cluster: 1, Peers: peers}
 	sidecar1 := startSidecar(t, config1, "--node-token-file="+token, "--node-cert-file="+cert, "--node-key-file="+key)
-	startSidecar(t, config2)
+	startSidecar(t, config2, "--check-safety")
 	one, two := newNode(), newNode()
 	sender, receiver := start(t, config1, one), start(t, config2, two)
 	awaitLink(t, sender, two)
@@ -98,6 +98,17 @@ func TestWithSidecars(t *testing.T) {
 		sender.Send([]*raftpb.Message{message(raftpb.MsgVote)})
 		await(t, two, raftpb.MsgVote)
 		next(t, two.proposals)
+	})
+	t.Run("DoubleVoteIsFound", func(t *testing.T) {
+		for _, kind := range []raftpb.MessageType{raftpb.MsgVoteResp, raftpb.MsgVote} { // For the peer, then for itself.
+			vote := message(kind)
+			vote.Term = new(uint64(55))
+			sender.Send([]*raftpb.Message{vote})
+			await(t, two, kind)
+		}
+		report, err := exec.Command("curl", "-sS", "--unix-socket", filepath.Join(dir, "2.sock"), "http://localhost/v1/safety").Output()
+		check(t, err)
+		equal(t, strings.Contains(string(report), "member 1 voted twice in term 55"), true)
 	})
 	t.Run("SnapshotArrivesUnchanged", func(t *testing.T) {
 		for _, size := range []int{0, 1, 3 << 20} {

@@ -180,3 +180,20 @@ async fn ends_transfers_and_shuts_down_when_sidecar_freezes() {
         assert!(matches!(soon(upload).await.unwrap(), Err(Error::Disconnected)));
     }
 }
+
+#[tokio::test]
+#[ignore = "run by RustClientIT"]
+async fn finds_double_vote() {
+    let (sender, mut receiver) = connect().await;
+    // For the peer, then for itself.
+    for kind in [MessageType::MsgRequestVoteResponse, MessageType::MsgRequestVote] {
+        let mut vote = Message { from: 1, to: 2, term: 55, index: 1, priority: 3, ..Message::default() };
+        vote.set_msg_type(kind);
+        sender.transport.send([vote]);
+        next(&mut receiver).await;
+    }
+
+    let socket = var("SIDECAR_2").replace("unix:", "");
+    let report = Command::new("curl").args(["-sS", "--unix-socket", &socket, "http://localhost/v1/safety"]).output();
+    assert!(String::from_utf8(report.unwrap().stdout).unwrap().contains("member 1 voted twice in term 55"));
+}

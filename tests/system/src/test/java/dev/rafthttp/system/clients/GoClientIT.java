@@ -19,6 +19,22 @@ class GoClientIT {
         Toolchains.go(module, "test", "-vet=all", "-count=1", "./...").check();
     }
 
+    /** {@code go vet} finds code that needs a later version than the module's. */
+    @ParameterizedTest
+    @ValueSource(strings = {"clients/go/etcdraft", "clients/go/etcdraft36", "clients/go/hashicorpraft"})
+    void shouldRequireNoLaterGoThanDependencies(String module) {
+        String format = "{{with .Module}}{{if not .Main}}{{.GoVersion}}{{end}}{{end}}";
+        List<String> dependencies = Toolchains.go(module, "list", "-deps", "-f", format)
+                .check()
+                .lines()
+                .toList();
+
+        assertThat(Toolchains.go(module, "list", "-m", "-f", "{{.GoVersion}}")
+                        .check()
+                        .strip())
+                .isIn(dependencies);
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"clients/go/etcdraft", "clients/go/hashicorpraft"})
     @Tag("nodes")
@@ -26,7 +42,7 @@ class GoClientIT {
     void shouldPassGoTestsWithRealSidecars(String module) {
         List<String> rafthttp = Jvm.rafthttp(List.of("-Xmx128m"), List.of()).words();
 
-        String output = Toolchains.go(module, "test", "-tags=sidecars", "-count=1", "-v")
+        String output = Toolchains.go(module, "test", "-vet=all", "-tags=sidecars", "-count=1", "-v")
                 .env("RAFTHTTP", String.join("\n", rafthttp))
                 .check();
 

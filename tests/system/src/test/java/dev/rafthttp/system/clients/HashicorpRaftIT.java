@@ -7,10 +7,12 @@ import dev.rafthttp.testkit.Toolchains;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,10 +29,21 @@ class HashicorpRaftIT {
         members.forEach(RaftMember::close);
     }
 
-    @Test
-    void shouldKeepDataWhenClusterSwitchesFromNetworkTransportToSidecars() throws Exception {
+    private Path build() {
         Path program = directory.toAbsolutePath().resolve("hashicorp");
         Toolchains.go("examples/go-raft/hashicorp", "build", "-o", program, ".").check();
+        return program;
+    }
+
+    @Test
+    @Timeout(value = 15, unit = TimeUnit.MINUTES)
+    void shouldSurviveEachFaultOnEachMessageType() throws Exception {
+        new FaultMatrix(StoreCluster.start(build(), directory, members), List.of("MsgProp")).run();
+    }
+
+    @Test
+    void shouldKeepDataWhenClusterSwitchesFromNetworkTransportToSidecars() throws Exception {
+        Path program = build();
         for (String id : List.of("1", "2", "3")) {
             members.add(new RaftMember(id, directory));
         }

@@ -11,10 +11,16 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.admin.config.ApiSettings;
+import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.microraft.MemberEndpoint;
 import dev.rafthttp.microraft.MicroRaftGroups;
 import dev.rafthttp.microraft.MicroRaftMember;
+import dev.rafthttp.microraft.MicroRaftTransport;
 import dev.rafthttp.microraft.OperationCodec;
+import dev.rafthttp.microraft.RaftpbMapping;
+import dev.rafthttp.safety.SafetyChecker;
+import dev.rafthttp.safety.SafetyProperty;
+import dev.rafthttp.safety.SafetyViolation;
 import dev.rafthttp.sidecar.Sidecar;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
@@ -22,10 +28,15 @@ import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.testkit.FreeUrls;
 import io.microraft.MembershipChangeMode;
 import io.microraft.RaftConfig;
+import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.RaftNodeStatus;
+import io.microraft.model.RaftModelFactory;
+import io.microraft.model.impl.DefaultRaftModelFactory;
+import io.microraft.model.message.RaftMessage;
 import io.microraft.report.RaftGroupMembers;
 import io.microraft.statemachine.StateMachine;
+import io.microraft.transport.Transport;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,11 +48,14 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests MicroRaft clusters that mix the library and sidecars: members with an even ID embed the transport. The sidecars
@@ -150,6 +164,45 @@ class MicroRaftSidecarIT extends SidecarFixture {
         });
     }
 
+    @Test
+    @Tag("nodes")
+    @Timeout(value = 15, unit = TimeUnit.MINUTES)
+    void shouldSurviveEachFaultOnEachMessageType() throws Exception {
+        RaftConfig config = RaftConfig.newBuilder()
+                .setLeaderHeartbeatPeriodSecs(1)
+                .setLeaderHeartbeatTimeoutSecs(2)
+                .setCommitCountToTakeSnapshot(10)
+                .build();
+        for (int id = 1; id <= 3; id++) {
+            start(id, 3, config, true);
+        }
+
+        new FaultMatrix(new SidecarCluster(), List.of("MsgProp", "MsgHeartbeatResp")).run();
+    }
+
+    @Test
+    void shouldRevealDoubleVoteToSafetyChecker() {
+        RaftModelFactory models = new DefaultRaftModelFactory();
+        SafetyChecker checker = new SafetyChecker(1, violation -> {});
+        Transport transport = new MicroRaftTransport(
+                new RaftpbMapping("group", models, OperationCodec.strings()),
+                message -> checker.saw(message, 0),
+                peer -> true);
+        RaftMessage vote = models.createVoteResponseBuilder()
+                .setGroupId("group")
+                .setSender(endpoint(1))
+                .setTerm(5)
+                .setGranted(true)
+                .build();
+
+        transport.send(endpoint(2), vote);
+        transport.send(endpoint(3), vote);
+
+        assertThat(checker.report().violations())
+                .extracting(SafetyViolation::property)
+                .containsExactly(SafetyProperty.SINGLE_VOTE);
+    }
+
     /** This example appears in docs/guides/microraft.md. */
     @Test
     void shouldReplicateWhenMemberIsBuiltWithSidecar() {
@@ -177,12 +230,16 @@ class MicroRaftSidecarIT extends SidecarFixture {
     }
 
     private void start(int id, int founders, RaftConfig config) {
+        start(id, founders, config, id % 2 == 1);
+    }
+
+    private void start(int id, int founders, RaftConfig config, boolean hasSidecar) {
         machines.put(id, new Chunks());
         MicroRaftMember.Builder builder = MicroRaftMember.builder(
                         new ClusterId(0xcafe), endpoint(id), endpoints.subList(0, founders))
                 .raft(raft -> raft.setConfig(config))
                 .onFailure(failures::add);
-        if (id % 2 == 1) {
+        if (hasSidecar) {
             builder.sidecar(startSidecar(id));
         }
         MicroRaftMember member = builder.build(get(machines, id), OperationCodec.strings());
@@ -201,7 +258,7 @@ class MicroRaftSidecarIT extends SidecarFixture {
                 directory.resolve("snapshots-" + id),
                 defaults.snapshotQuota(),
                 Duration.ofMinutes(1),
-                defaults.experiment());
+                new Experiment(true, true));
         sidecars.put(id, start(options));
         addresses.put(id, address);
         return address;
@@ -274,6 +331,47 @@ class MicroRaftSidecarIT extends SidecarFixture {
         eventually()
                 .untilAsserted(
                         () -> assertThat(json(get(status)).get("learners")).hasToString(expected));
+    }
+
+    private final class SidecarCluster implements FaultMatrix.Cluster {
+        @Override
+        public URI sidecar(int member) {
+            return get(addresses, member);
+        }
+
+        @Override
+        public int leaderOf(int member) {
+            RaftEndpoint leader = get(nodes, member).getTerm().getLeaderEndpoint();
+            return leader == null ? 0 : endpoints.indexOf(leader) + 1;
+        }
+
+        /** MicroRaft does not forward proposals. */
+        @Override
+        public boolean write(int member) {
+            int leader = leaderOf(member);
+            return leader != 0 && succeeds(get(nodes, leader).replicate("x"));
+        }
+
+        @Override
+        public void forceSnapshot(int leader) {
+            takeSnapshot();
+        }
+
+        @Override
+        public void transfer(int leader, int successor) {
+            succeeds(get(nodes, leader).transferLeadership(endpoint(successor)));
+        }
+
+        @Override
+        public long applied(int member) {
+            return get(nodes, member).getReport().join().getCommitIndex();
+        }
+
+        private boolean succeeds(CompletableFuture<?> call) {
+            return call.handle((result, failure) -> failure == null)
+                    .completeOnTimeout(false, 5, TimeUnit.SECONDS)
+                    .join();
+        }
     }
 
     /** A state machine whose snapshot is always {@link #CHUNKS}. */

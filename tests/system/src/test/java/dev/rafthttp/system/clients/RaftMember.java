@@ -67,6 +67,10 @@ final class RaftMember implements AutoCloseable {
         return peers;
     }
 
+    URI sidecarUrl() {
+        return sidecarUrl;
+    }
+
     /** Sets the peer URL to use the next time the sidecar starts. */
     void moveTo(URI url) {
         peers = url;
@@ -243,6 +247,7 @@ final class RaftMember implements AutoCloseable {
     String requestUntilOk(String method, String path, String body) {
         return await(method + " " + path + " on member (logs in " + directory + ")")
                 .atMost(TIMEOUT)
+                .pollDelay(Duration.ZERO)
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> request(method, path, body), response -> response.statusCode() == 200)
                 .body();

@@ -178,6 +178,12 @@ abstract class RaftStoreChecks {
     }
 
     @Test
+    @Timeout(value = 15, unit = TimeUnit.MINUTES)
+    void shouldSurviveEachFaultOnEachMessageType() throws Exception {
+        new FaultMatrix(StoreCluster.start(program, directory, members), List.of()).run();
+    }
+
+    @Test
     void shouldServeSimultaneousConnections() throws Throwable {
         RaftMember member = new RaftMember("1", directory);
         members.add(member);

@@ -59,7 +59,7 @@ class RustClientIT {
                         "--node-cert-file=" + certificate,
                         "--node-key-file=" + directory.resolve("node.key"),
                         "--node-token-file=" + token);
-                ChildProcess second = start("2", "--listen-node=" + socket)) {
+                ChildProcess second = start("2", "--listen-node=" + socket, "--check-safety")) {
             cargo("test", FEATURES, "--test=client", "--", "--ignored", "--test-threads=1")
                     .env("SIDECAR_1", node)
                     .env("SIDECAR_2", socket)
