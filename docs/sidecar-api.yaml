@@ -840,7 +840,7 @@ components:
           items: {$ref: "#/components/schemas/Problem"}
         raft: {$ref: "#/components/schemas/Raft"}
         name:
-          description: This member's name, if set by `--name`.
+          description: This member's display name, from the node or the options.
           type: string
         node:
           type: object
@@ -1068,7 +1068,7 @@ components:
       properties:
         id: {$ref: "#/components/schemas/Id"}
         name:
-          description: The peer's name, if set by `--initial-cluster`.
+          description: The peer's display name, from the node or the options.
           type: string
         urls:
           type: array

@@ -54,7 +54,7 @@ class CatchUpIT extends SidecarPair {
         startReplication(false);
 
         assertThat(receiver().setMembers()).isEmpty();
-        assertThat(firstPeerOf(nodeB).get("remote").getAsBoolean()).isFalse();
+        assertThat(firstPeerOf(nodeB).has("remote")).isFalse();
 
         leader.kill();
         await().atMost(AWAIT_TIMEOUT).until(this::urlsOfLeader, List::isEmpty);
