@@ -7,6 +7,7 @@ import dev.rafthttp.raftpb.Message;
 import io.microraft.RaftEndpoint;
 import io.microraft.model.log.SnapshotChunk;
 import io.microraft.model.message.AppendEntriesFailureResponse;
+import io.microraft.model.message.AppendEntriesRequest;
 import io.microraft.model.message.AppendEntriesSuccessResponse;
 import io.microraft.model.message.InstallSnapshotRequest;
 import io.microraft.model.message.RaftMessage;
@@ -34,7 +35,10 @@ public final class MicroRaftTransport implements Transport {
     private final Predicate<MemberId> isReachable;
     private final @Nullable ChunkUploads chunks;
 
-    /** Index of the last entry accepted from a leader since startup, or 0. */
+    /**
+     * The highest index accepted as a follower or replicated as the leader since startup, or 0. {@link Rejections} skips
+     * back to it, so it must not be below the commit index: MicroRaft would lower that to match an append.
+     */
     private long lastAcceptedIndex;
 
     /**
@@ -102,7 +106,10 @@ public final class MicroRaftTransport implements Transport {
             }
             Message raftpb = mapping.write(target, message);
             if (message instanceof AppendEntriesSuccessResponse success) {
-                lastAcceptedIndex = success.getLastLogIndex();
+                lastAcceptedIndex = Math.max(lastAcceptedIndex, success.getLastLogIndex());
+            } else if (message instanceof AppendEntriesRequest) {
+                long lastSent = raftpb.getIndex() + raftpb.getEntriesCount();
+                lastAcceptedIndex = Math.max(lastAcceptedIndex, Math.max(lastSent, raftpb.getCommit()));
             } else if (message instanceof AppendEntriesFailureResponse) {
                 raftpb = raftpb.toBuilder().setIndex(lastAcceptedIndex).build();
             }
