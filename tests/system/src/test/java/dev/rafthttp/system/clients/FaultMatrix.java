@@ -93,11 +93,7 @@ final class FaultMatrix {
         rule = "'types': ['" + type + "'], 'action': " + action;
         int leader = leader();
         int follower = leader % 3 + 1;
-        if (type.equals("MsgSnap")) {
-            setRules(follower);
-            cluster.forceSnapshot(leader);
-        }
-        setRules(ELECTION.contains(type) ? leader : 0);
+        setRules(ELECTION.contains(type) ? leader : 0, "drop");
         boolean isLossy = LOSSY.contains(action);
         eventually(isLossy ? "a match" : "progress", () -> {
             boolean hasProgressed = exercise(type, leader, follower, isLossy);
@@ -114,6 +110,15 @@ final class FaultMatrix {
         if (ELECTION.contains(type)) {
             return !List.of(0, leader).contains(cluster.leaderOf(follower)) && cluster.write(follower);
         }
+        if (type.equals("MsgSnap")) {
+            if (!hasFired() && cluster.applied(follower) >= cluster.applied(leader)) {
+                // openraft compacts its log only after its calls to the follower have failed.
+                setRules(follower, "cut");
+                cluster.forceSnapshot(leader);
+                setRules(0, "");
+            }
+            return false;
+        }
         if (type.equals("MsgTimeoutNow")) {
             boolean hasMoved = cluster.leaderOf(follower) == follower;
             if (!hasMoved || !hasFired()) {
@@ -126,10 +131,10 @@ final class FaultMatrix {
         return !(isLossy && hasFired()) && cluster.write(leader() % 3 + 1);
     }
 
-    /** Sets the rule for what each member sends, and isolates a member unless that is 0. */
-    private void setRules(int isolated) throws IOException, InterruptedException {
+    /** Sets the rule for what each member sends, and isolates a member with an action unless that member is 0. */
+    private void setRules(int isolated, String action) throws IOException, InterruptedException {
         for (int member : MEMBERS) {
-            String fault = member == isolated ? "'action': 'drop'" : "'from': '" + member + "', " + rule;
+            String fault = member == isolated ? "'action': '" + action + "'" : "'from': '" + member + "', " + rule;
             request(member, "PUT", "/v1/faults", "{'rules': [{" + fault + "}]}");
         }
     }
