@@ -8,7 +8,7 @@ use openraft::errors::{ReplicationClosed, StreamingError};
 use openraft::network::RPCOption;
 use openraft::raft::{AppendEntriesRequest, AppendError, VoteRequest};
 use openraft::type_config::alias::LogIdOf;
-use openraft::{Entry, LogId, RaftNetworkFactory, RaftNetworkV2, Snapshot, SnapshotMeta};
+use openraft::{BasicNode, Entry, LogId, RaftNetworkFactory, RaftNetworkV2, Snapshot, SnapshotMeta};
 use serde_json::json;
 use tokio::{join, select};
 
@@ -71,14 +71,14 @@ async fn pipelines_appends_despite_loss_and_reordering() {
 #[tokio::test]
 #[ignore = "run by RustClientIT"]
 async fn states_and_names_peer_before_first_call() {
-    let [a, b] = start::<Advanced, 2>().await;
-    soon(a.network.client().set_peers([], [])).await.unwrap();
+    let [a] = start::<Advanced, 1>().await;
 
-    let mut connection = a.network.clone().new_client(b.id.clone(), &b.address).await;
-    let request = VoteRequest::new(a.vote(1, false), None);
+    let mut connection = a.network.clone().new_client("new".into(), &BasicNode::new("127.0.0.1:9")).await;
+    let result = soon(connection.vote(VoteRequest::new(a.vote(1, false), None), RPCOption::new(FOREVER))).await;
 
-    assert!(soon(connection.vote(request, RPCOption::new(FOREVER))).await.unwrap().vote_granted);
-    assert_eq!(a.sidecar.get("/v1/status").await["peers"][0]["name"], b.id);
+    let error = result.unwrap_err().to_string();
+    assert!(error.contains("node new") && !error.contains("unknown_peer"), "{error}");
+    assert_eq!(a.sidecar.get("/v1/status").await["peers"][0]["name"], "new");
 }
 
 #[tokio::test]
