@@ -85,6 +85,24 @@ class NodeAttachmentIT extends SidecarPair {
     }
 
     @Test
+    void shouldDeliverFirstResponseWhenNodeOfRemoteIsReplaced() throws Exception {
+        b(withPeers(optionsOfB(), List.of()));
+        start(optionsOfA());
+        for (long node = 1; node <= 3; node++) {
+            try (TestNode remote = attach(optionsOfA())) {
+                // A new node adds its peers again, which opens new streams.
+                assertThat(remote.setMembers()).isEmpty();
+                sync(remote);
+                awaitStreams();
+
+                receiver().send(reply(node));
+
+                assertThat(remote.nextMessage()).isEqualTo(reply(node));
+            }
+        }
+    }
+
+    @Test
     void shouldShowPeerAsInactiveUntilNodeAttaches() throws Exception {
         startBoth(Dialect.PUSH);
         await().atMost(AWAIT_TIMEOUT).until(() -> lane("message").toString().contains("no Raft node is attached"));

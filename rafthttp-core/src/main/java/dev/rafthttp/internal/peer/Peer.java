@@ -520,8 +520,19 @@ public final class Peer {
         return duplicates;
     }
 
-    public RestartDetector restarts() {
+    RestartDetector restarts() {
         return restarts;
+    }
+
+    /** Records the incarnation that sent an authenticated request, or null if it states none, as with etcd. */
+    public void requested(@Nullable Incarnation sender) {
+        // A remote is not dialed, so only the rejection of the next post would reveal its new node. A request from
+        // another process proves nothing, because it may be late.
+        Incarnation known = incarnation();
+        if (known != null && known.precedes(sender)) {
+            incarnationAnnounced(sender);
+        }
+        restarts.requested(sender);
     }
 
     /** Returns the peer's last known incarnation, to which posts are addressed, or null if it is unknown. */

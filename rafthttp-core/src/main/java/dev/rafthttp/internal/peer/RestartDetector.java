@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe. A race may report a start twice, which costs at most one dial.
  */
-public final class RestartDetector {
+final class RestartDetector {
     private final Supplier<@Nullable Incarnation> responder;
     private volatile Runnable listener = () -> {};
     private volatile @Nullable Incarnation requester;
@@ -27,7 +27,7 @@ public final class RestartDetector {
     }
 
     /** Records the incarnation that sent an authenticated request, or null if it states none, as with etcd. */
-    public void requested(@Nullable Incarnation incarnation) {
+    void requested(@Nullable Incarnation incarnation) {
         if (incarnation != null && !incarnation.equals(requester)) {
             requester = incarnation;
             listener.run();

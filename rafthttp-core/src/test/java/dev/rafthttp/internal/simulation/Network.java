@@ -334,7 +334,7 @@ final class Network {
                 if (sender == null) {
                     far.close(new PeerUnreachableException("sender not found"));
                 } else {
-                    sender.restarts().requested(client.node.incarnation());
+                    sender.requested(client.node.incarnation());
                     serve(far, sender);
                 }
             });

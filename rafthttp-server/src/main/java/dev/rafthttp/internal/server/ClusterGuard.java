@@ -206,7 +206,7 @@ final class ClusterGuard {
         Peer peer = registry.find(id)
                 .orElseThrow(() -> new RejectedException(RejectionReason.SENDER_NOT_FOUND, "unknown peer " + id));
         checkCertificate(id, peer.urls().urls(), request);
-        peer.restarts().requested(Incarnation.of(request::getHeader));
+        peer.requested(Incarnation.of(request::getHeader));
         return peer;
     }
 
