@@ -55,7 +55,7 @@ async fn pipelines_appends_despite_loss_and_reordering() {
             rule["types"] = json!([kind]);
             for count in [1, 20] {
                 a.sidecar.set_faults(json!([rule])).await;
-                assert_eq!(send(count).await.expect(&rule.to_string()), Vec::from_iter(0..count));
+                assert_eq!(send(count).await, Ok(Vec::from_iter(0..count)), "{rule}");
             }
         }
     }
