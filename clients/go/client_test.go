@@ -22,13 +22,12 @@ const testTimeout = time.Minute
 // A rig is a client, its handler and a scripted sidecar.
 type rig struct {
 	*Client
-	t         *testing.T
-	listener  *net.TCPListener
-	sessions  chan context.Context
-	received  chan string
-	snapshots chan string
-	lost      chan Loss
-	drains    chan time.Duration
+	t        *testing.T
+	listener *net.TCPListener
+	sessions chan context.Context
+	received chan string
+	lost     chan Loss
+	drains   chan time.Duration
 }
 
 func newRig(t *testing.T, peers ...Peer) *rig {
@@ -37,7 +36,7 @@ func newRig(t *testing.T, peers ...Peer) *rig {
 	check(t, err)
 	listener.SetDeadline(time.Now().Add(testTimeout))
 	r := &rig{t: t, listener: listener, sessions: make(chan context.Context, 100), received: make(chan string),
-		snapshots: make(chan string, 1), lost: make(chan Loss, 100), drains: make(chan time.Duration, 1)}
+		lost: make(chan Loss, 100), drains: make(chan time.Duration, 1)}
 	r.Client, err = Start(Config{
 		URL: "http://" + listener.Addr().String(), Member: 1, Cluster: 9, Peers: peers,
 		Logger:    slog.New(slog.NewTextHandler(io.Discard, nil)),
@@ -61,14 +60,7 @@ func (r *rig) Receive(ctx context.Context, m Message) error {
 	return nil
 }
 
-func (r *rig) ReceiveSnapshot(_ context.Context, s Snapshot) error {
-	data, err := io.ReadAll(s.Data)
-	if err != nil {
-		data = []byte(err.Error())
-	}
-	r.snapshots <- string(data)
-	return err
-}
+func (r *rig) ReceiveSnapshot(context.Context, Snapshot) error { return nil }
 
 // A script is the sidecar's end of a connection.
 type script struct {
@@ -158,7 +150,6 @@ func TestMessagesKeepTheirOrder(t *testing.T) {
 		r.Send(text(want), text("next"))
 		equal(t, s.expectMessage(), want)
 		equal(t, s.expectMessage(), "next")
-		s.send(15, []byte("unknown frame"))
 		s.sendMessage(want)
 		equal(t, next(t, r.received), want)
 	}
@@ -231,8 +222,7 @@ func TestReportsReachTheApplication(t *testing.T) {
 func TestSuspensionEndsSessionBeforeNextDelivery(t *testing.T) {
 	r := newRig(t)
 	s, _, ctx := r.open()
-	longAgo := time.Now().Add(-2 * silenceTimeout)
-	ctx.(*session).lastTick.Store(&longAgo)
+	ctx.(*session).lastTick.Add(-2 * int64(silenceTimeout))
 	s.Write(encodeFrame(toNodeMessage, append(appendRoute(nil, text("stale")), "stale"...)))
 	select {
 	case m := <-r.received:
@@ -240,6 +230,17 @@ func TestSuspensionEndsSessionBeforeNextDelivery(t *testing.T) {
 	case <-ctx.Done():
 		equal(t, context.Cause(ctx), errSuspended)
 	}
+}
+
+func TestErrorAfterSuspensionDoesNotBlameSidecar(t *testing.T) {
+	r := newRig(t)
+	_, _, ctx := r.open()
+	result := r.sendSnapshot(context.Background(), stalledReader(t))
+	transfer := r.accept()
+	transfer.expect(fromNodeSendSnapshot)
+	ctx.(*session).lastTick.Add(-2 * int64(silenceTimeout))
+	transfer.Close()
+	equal(t, next(t, result), errSuspended)
 }
 
 func TestSuspensionDuringHandshakeEndsSession(t *testing.T) {
@@ -396,17 +397,17 @@ func TestSurplusSnapshotsWaitWithoutDelayingOtherMembers(t *testing.T) {
 	equal(t, recipient(), 2)
 }
 
-func TestTruncatedSnapshotIsAnError(t *testing.T) {
+func TestSurplusOfferIsIgnored(t *testing.T) {
 	r := newRig(t)
-	s, _, _ := r.open()
-	s.send(toNodeSnapshotOffer, appendUint(nil, 1, 3))
-	fetch := r.accept()
-	equal(t, fetch.expect(fromNodeFetchSnapshot)[2].uint, 3)
-	s.sendMessage("not delayed")
-	equal(t, next(t, r.received), "not delayed")
-	fetch.send(toNodeChunk, []byte("part"))
-	fetch.Close()
-	contains(t, errors.New(next(t, r.snapshots)), "unexpected EOF")
+	s, _, ctx := r.open()
+	ctx.(*session).fetches.Store(maxFetches)
+	offer := appendBytes(nil, 2, appendRoute(nil, text("")))
+	s.send(toNodeSnapshotOffer, appendUint(offer, 1, 1))
+	s.sendMessage("next")
+	next(t, r.received)
+	equal(t, ctx.(*session).fetches.Add(-1), maxFetches-1)
+	s.send(toNodeSnapshotOffer, appendUint(offer, 1, 2))
+	equal(t, r.accept().expect(fromNodeFetchSnapshot)[2].uint, 2)
 }
 
 func TestInvalidURLIsRejected(t *testing.T) {

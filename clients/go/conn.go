@@ -24,6 +24,12 @@ const (
 
 	bufferBytes = 64 << 10
 
+	maxResponseBytes = 8 << 10
+
+	// The size limit of a frame. On a session, the sidecar's limit for messages is added; see rule 11 of the protocol.
+	baseFrameBytes  = 2 << 20
+	maxMessageBytes = 512 << 20
+
 	// Caps a session's socket buffers, in which a heartbeat cannot overtake entries. Linux would grow them to megabytes.
 	socketBufferBytes = 128 << 10
 )
@@ -79,12 +85,17 @@ func (d *dialer) dial(ctx context.Context, socketBuffer int) (*conn, error) {
 			return nil, err
 		}
 	}
-	c := &conn{Conn: socket}
+	c := &conn{Conn: socket, maxFrame: baseFrameBytes}
 	if d.tls != nil {
 		c.Conn = tls.Client(socket, d.tls)
 	}
-	c.r, c.w = bufio.NewReaderSize(c, bufferBytes), bufio.NewWriterSize(c, bufferBytes)
-	return c, d.upgrade(c)
+	input := &io.LimitedReader{R: c, N: maxResponseBytes}
+	c.r, c.w = bufio.NewReaderSize(input, bufferBytes), bufio.NewWriterSize(c, bufferBytes)
+	if err = d.upgrade(c); errors.Is(err, io.ErrUnexpectedEOF) && input.N == 0 {
+		err = fmt.Errorf("the HTTP response exceeds the limit of %d bytes", maxResponseBytes)
+	}
+	input.N = math.MaxInt64
+	return c, err
 }
 
 func (d *dialer) upgrade(c *conn) error {
@@ -116,20 +127,26 @@ func (d *dialer) upgrade(c *conn) error {
 // A conn is an upgraded connection. One goroutine may read while another writes.
 type conn struct {
 	net.Conn
-	r           *bufio.Reader
-	w           *bufio.Writer
-	readTimeout time.Duration // limits each Read, unless it is 0
+	r        *bufio.Reader
+	w        *bufio.Writer
+	maxFrame uint64 // in bytes
+	pinged   bool   // whether the sidecar pings, so that silence fails a Read
 }
 
 func (c *conn) Read(p []byte) (int, error) {
-	if c.readTimeout > 0 {
-		c.SetReadDeadline(time.Now().Add(c.readTimeout))
+	if !c.pinged {
+		return c.Conn.Read(p)
 	}
-	n, err := c.Conn.Read(p)
-	if c.readTimeout > 0 && errors.Is(err, os.ErrDeadlineExceeded) {
-		err = fmt.Errorf("the sidecar was silent for %v", c.readTimeout)
+	// Wait in steps. A single deadline could expire while this process is stalled, although input has arrived.
+	for range silenceTimeout / pingInterval {
+		c.SetReadDeadline(time.Now().Add(pingInterval))
+		if n, err := c.Conn.Read(p); !errors.Is(err, os.ErrDeadlineExceeded) {
+			return n, err
+		} else if n > 0 {
+			return n, nil
+		}
 	}
-	return n, err
+	return 0, fmt.Errorf("the sidecar was silent for %v", silenceTimeout)
 }
 
 // readFrame returns the next frame, whose body is valid until the next call. It returns a Goodbye as an error.
@@ -137,8 +154,8 @@ func (c *conn) readFrame() (kind int, body []byte, err error) {
 	size, err := binary.ReadUvarint(c.r)
 	switch {
 	case err != nil:
-	case size > math.MaxInt32:
-		err = fmt.Errorf("frame of %d bytes exceeds protobuf's limit of 2 GiB", size)
+	case size > c.maxFrame:
+		err = fmt.Errorf("frame of %d bytes exceeds the limit of %d bytes", size, c.maxFrame)
 	case size > bufferBytes:
 		body = make([]byte, size)
 		_, err = io.ReadFull(c.r, body)

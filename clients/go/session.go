@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,9 +20,12 @@ const (
 	urgentBytes     = 8 << 20
 	bulkBytes       = 32 << 20
 	queueFullDetail = "the queue to the sidecar is full (32 MiB for entries, 8 MiB for other messages)"
+
+	// Further offers are ignored. A sidecar has at most 256 on offer, and one more for each of 256 peers.
+	maxFetches = 512
 )
 
-var errSuspended = errors.New("this process was suspended for more than " + silenceTimeout.String())
+var errSuspended = errors.New("this process was suspended or stalled for more than " + silenceTimeout.String())
 
 // A session is one connection that carries messages. One goroutine reads it, one writes it, and one keeps time.
 //
@@ -36,7 +40,9 @@ type session struct {
 	progress bool          // whether the sidecar reports the progress of snapshots
 	wake     chan struct{} // wakes the writer
 	closing  atomic.Bool   // set by Client.Close
-	lastTick atomic.Pointer[time.Time]
+	lastTick atomic.Int64  // the uptime at the last ping
+	fetches  atomic.Int32
+	draining bool // accessed only by the reader
 	reading  sync.WaitGroup
 
 	// Guarded by client.mu.
@@ -60,7 +66,8 @@ func (c *Client) connect() (*session, error) {
 		c.session = nil
 		return nil, err
 	}
-	s.id, c.maxMessage, s.progress = welcome[1].uint, int(welcome[2].uint), welcome[3].uint != 0
+	s.id, c.maxMessage, s.progress = welcome[1].uint, int(min(welcome[2].uint, maxMessageBytes)), welcome[3].uint != 0
+	s.conn.maxFrame += uint64(c.maxMessage)
 	close(c.connected)
 	return s, nil
 }
@@ -75,8 +82,7 @@ func (s *session) handshake() (welcome fields, err error) {
 	hello := encodeHello(c.config.Member, c.config.Cluster, c.membership.restart())
 	c.mu.Unlock()
 	// The Hello counts as the first ping, so that a suspension during the handshake ends the session too.
-	now := time.Now()
-	s.lastTick.Store(&now)
+	s.lastTick.Store(int64(uptime()))
 	if err := s.conn.send(hello); err != nil {
 		return welcome, err
 	}
@@ -89,7 +95,7 @@ func (s *session) run() error {
 	c.log.Info("connected to the sidecar")
 	s.tick()
 	s.conn.SetDeadline(time.Time{})
-	s.conn.readTimeout = silenceTimeout
+	s.conn.pinged = true
 	s.reading.Add(1)
 	go func() {
 		defer s.reading.Done()
@@ -126,13 +132,15 @@ func (s *session) fail(err error) {
 	if s.closing.Load() {
 		err = ErrClosed
 	}
-	s.end(err)
+	if s.Err() == nil { // After a suspension, the error is only its consequence.
+		s.end(err)
+	}
 }
 
 // tick records that this process is running, and queues a ping.
 func (s *session) tick() {
-	if now := time.Now(); s.Err() == nil {
-		s.lastTick.Store(&now)
+	if now := uptime(); s.Err() == nil {
+		s.lastTick.Store(int64(now))
 	}
 	s.client.mu.Lock()
 	defer s.client.mu.Unlock()
@@ -142,11 +150,8 @@ func (s *session) tick() {
 // Err implements [context.Context]. It first ends the session if the process was suspended: the goroutines then resume
 // in any order, and old messages look fresh to those that run before the timer.
 func (s *session) Err() error {
-	if last := s.lastTick.Load(); last != nil {
-		// The monotonic clock stops while the whole machine sleeps, so consult the wall clock too.
-		if now := time.Now(); max(now.Sub(*last), now.Round(0).Sub(*last)) > silenceTimeout {
-			s.end(errSuspended)
-		}
+	if uptime()-time.Duration(s.lastTick.Load()) > silenceTimeout {
+		s.end(errSuspended)
 	}
 	return s.Context.Err()
 }
@@ -187,7 +192,12 @@ func (s *session) handle(kind int, body []byte) error {
 		if err != nil {
 			return err
 		}
-		go s.receiveSnapshot(id, snapshot)
+		if s.fetches.Load() < maxFetches {
+			s.fetches.Add(1)
+			go s.receiveSnapshot(id, snapshot)
+		} else {
+			c.log.Limited("ignored a snapshot: too many are being received", "member", hex(snapshot.Member), "limit", maxFetches)
+		}
 	case toNodeMembershipResult:
 		result, err := decode(body)
 		if err != nil {
@@ -196,10 +206,11 @@ func (s *session) handle(kind int, body []byte) error {
 		c.completeMembershipChange(result.asResult())
 	case toNodeDraining:
 		draining, err := decode(body)
-		if err != nil {
+		if err != nil || s.draining {
 			return err
 		}
-		grace := time.Duration(draining[1].uint) * time.Millisecond
+		s.draining = true
+		grace := time.Duration(min(draining[1].uint, math.MaxInt32)) * time.Millisecond
 		c.log.Info("the sidecar is shutting down", "grace", grace)
 		if c.config.OnDrain != nil {
 			go c.config.OnDrain(grace)

@@ -27,11 +27,33 @@ type Snapshot struct {
 	// is false if the data is separate from the message, like etcd's database.
 	Inline bool
 
-	// Data must not be nil. A receiver may read it until ReceiveSnapshot returns; it yields io.EOF only if it is complete.
+	// Data must not be nil. A receiver may read it until ReceiveSnapshot returns; it yields io.EOF only after Size bytes.
 	Data io.Reader
 
 	// Size is the length of Data in bytes. A sender that does not know it leaves it 0.
 	Size int64
+}
+
+// A TooLargeError is returned by [Snapshot.ReadAll] if the data does not fit in memory. The sizes are in bytes.
+type TooLargeError struct{ Size, Limit int64 }
+
+func (e *TooLargeError) Error() string {
+	return fmt.Sprintf("snapshot data of %d bytes exceeds the in-memory limit of %d bytes", e.Size, e.Limit)
+}
+
+// ReadAll reads the data of a received snapshot into memory. The limit is half of the memory that the process may use,
+// according to GOMEMLIMIT, its container, ulimit -v and the machine; on systems other than Linux, at most 2 GiB.
+func (s Snapshot) ReadAll() ([]byte, error) {
+	if limit := maxInMemoryBytes(); s.Size > limit {
+		return nil, fmt.Errorf("%w; stream it from Snapshot.Data", &TooLargeError{s.Size, limit})
+	}
+	data := make([]byte, s.Size)
+	if _, err := io.ReadFull(s.Data, data); err != nil {
+		return nil, err
+	}
+	// Read the end of the data too. It confirms that the offer was still valid, even if the data is empty.
+	_, err := io.Copy(io.Discard, s.Data)
+	return data, err
 }
 
 // SendSnapshot sends a snapshot on a connection of its own, and returns nil once the recipient's node has accepted it.
@@ -88,6 +110,8 @@ func (c *Client) SendSnapshot(ctx context.Context, snapshot Snapshot) error {
 	}
 	for {
 		switch kind, body, err := conn.readFrame(); {
+		case err != nil && s.Err() != nil:
+			return context.Cause(s.Context)
 		case err != nil:
 			return cmp.Or(context.Cause(ctx), err)
 		case kind == toNodeReady:
@@ -113,11 +137,12 @@ func (s *session) openTransfer(ctx context.Context, firstFrame []byte) (*conn, e
 
 // receiveSnapshot fetches an offered snapshot, passes it to the handler, and responds with the result.
 func (s *session) receiveSnapshot(id uint64, snapshot Snapshot) {
+	defer s.fetches.Add(-1)
 	ctx, cancel := context.WithCancel(s.Context)
 	defer cancel()
 	conn, err := s.openTransfer(ctx, encodeFetchSnapshot(s.id, id))
 	if err == nil && s.Err() == nil {
-		snapshot.Data = &chunkReader{conn: conn}
+		snapshot.Data = &chunkReader{conn: conn, size: snapshot.Size}
 		if err = s.client.handler.ReceiveSnapshot(s, snapshot); err == nil {
 			_, err = io.Copy(io.Discard, snapshot.Data) // Success must follow the end of the data.
 		}
@@ -147,11 +172,12 @@ func (w *chunkWriter) Write(p []byte) (n int, err error) {
 	return n, w.err
 }
 
-// A chunkReader reads the data in chunk frames.
+// A chunkReader reads the data in chunk frames, and fails unless it has the offered size.
 type chunkReader struct {
-	conn  *conn
-	chunk []byte // the unread part of the current chunk
-	err   error
+	conn           *conn
+	size, received int64
+	chunk          []byte // the unread part of the current chunk
+	err            error
 }
 
 func (r *chunkReader) Read(p []byte) (int, error) {
@@ -159,10 +185,15 @@ func (r *chunkReader) Read(p []byte) (int, error) {
 		if r.err != nil {
 			return 0, r.err
 		}
-		switch kind, body, err := r.conn.readFrame(); kind {
-		case toNodeChunk:
+		switch kind, body, err := r.conn.readFrame(); {
+		case kind == toNodeChunk && int64(len(body)) > r.size-r.received:
+			r.err = fmt.Errorf("snapshot data exceeds the offered size of %d bytes", r.size)
+		case kind == toNodeChunk:
 			r.chunk = body
-		case toNodeEnd:
+			r.received += int64(len(body))
+		case kind == toNodeEnd && r.received < r.size:
+			r.err = fmt.Errorf("snapshot data ended after %d of %d bytes", r.received, r.size)
+		case kind == toNodeEnd:
 			r.err = io.EOF
 		default:
 			r.err = err

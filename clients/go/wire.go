@@ -9,6 +9,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 )
 
 // The kinds of frames: the fields of FromNode and ToNode.
@@ -166,7 +167,7 @@ type fields [toNodeWaiting + 1]struct {
 func decode(b []byte) (f fields, err error) {
 	for len(b) > 0 {
 		tag, n := binary.Uvarint(b)
-		if n <= 0 {
+		if n <= 0 || tag>>3 == 0 {
 			return f, errMalformed
 		}
 		b = b[n:]
@@ -186,8 +187,10 @@ func decode(b []byte) (f fields, err error) {
 		if n <= 0 || n > len(b) || length > uint64(len(b)-n) {
 			return f, errMalformed
 		}
-		if number := tag >> 3; number < uint64(len(f)) {
-			f[number].uint, f[number].bytes = value, b[n:][:length]
+		if number := tag >> 3; number < uint64(len(f)) && tag&7 == wireBytes {
+			f[number].bytes = b[n:][:length]
+		} else if number < uint64(len(f)) {
+			f[number].uint = value
 		}
 		b = b[n:][length:]
 	}
@@ -234,6 +237,9 @@ func decodeGoodbye(b []byte) error {
 
 func decodeMessage(b []byte) (Message, error) {
 	f, err := decode(b)
+	if err == nil && f[1].uint == 0 {
+		err = errors.New("the message has no sender")
+	}
 	return Message{Member: f[1].uint, Group: f[2].uint, Raftpb: f[3].bytes}, err
 }
 
@@ -243,7 +249,7 @@ func decodeOffer(b []byte) (id uint64, s Snapshot, err error) {
 		return 0, s, err
 	}
 	m, err := decodeMessage(bytes.Clone(f[2].bytes))
-	return f[1].uint, Snapshot{Message: m, Inline: f[3].uint != 0, Size: int64(f[4].uint)}, err
+	return f[1].uint, Snapshot{Message: m, Inline: f[3].uint != 0, Size: int64(min(f[4].uint, math.MaxInt64))}, err
 }
 
 // decodeLoss calls report for each affected group. The groups are packed, as is the default in proto3.

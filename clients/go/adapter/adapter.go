@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -58,12 +59,12 @@ type Groups[M any] interface {
 	ReportSnapshot(e Envelope[M], err error)
 }
 
-// A SnapshotStepper is a node that streams the data sent with [Client.SendSnapshot]. T is M for a [Node], and
-// Envelope[M] for [Groups]. Any other node gets such data in the message's snapshot.data, which must be empty.
-type SnapshotStepper[T any] interface {
-	// StepSnapshot stores size bytes of data and then passes the MsgSnap to Raft. It runs on its own goroutine.
-	StepSnapshot(ctx context.Context, m T, data io.Reader, size int64) error
-}
+// A StepSnapshot stores the size bytes of data that were sent with [Client.SendSnapshot], and then passes the MsgSnap
+// to Raft. It runs on its own goroutine. T is M for a [Node], and Envelope[M] for [Groups].
+//
+// A node without one gets such data in the message's snapshot.data, which must be empty, up to the limit of
+// [sidecar.Snapshot.ReadAll].
+type StepSnapshot[T any] func(ctx context.Context, m T, data io.Reader, size int64) error
 
 // A Client sends a node's messages, and delivers received messages and reports to it.
 type Client[M any] struct {
@@ -75,18 +76,14 @@ type Client[M any] struct {
 type handler[M any] struct {
 	codec        Codec[M]
 	node         Groups[M]
-	stepSnapshot func(context.Context, Envelope[M], io.Reader, int64) error // nil if the node does not stream
-	proposals    *proposals[M]                                              // nil if Step does not block
+	stepSnapshot StepSnapshot[Envelope[M]] // nil if the node does not stream
+	proposals    *proposals[M]             // nil if Step does not block
 	log          *ratelog.Logger
 }
 
-// StartGroups starts a client for a node with many groups, which may implement [SnapshotStepper].
-func StartGroups[M any](config sidecar.Config, codec Codec[M], node Groups[M]) (*Client[M], error) {
-	h := &handler[M]{codec: codec, node: node, log: newLogger(config)}
-	if stepper, ok := node.(SnapshotStepper[Envelope[M]]); ok {
-		h.stepSnapshot = stepper.StepSnapshot
-	}
-	return start(config, h)
+// StartGroups starts a client for a node with many groups. step may be nil.
+func StartGroups[M any](config sidecar.Config, codec Codec[M], node Groups[M], step StepSnapshot[Envelope[M]]) (*Client[M], error) {
+	return start(config, &handler[M]{codec: codec, node: node, stepSnapshot: step, log: newLogger(config)})
 }
 
 func start[M any](config sidecar.Config, h *handler[M]) (*Client[M], error) {
@@ -189,7 +186,9 @@ func (h *handler[M]) Receive(ctx context.Context, m sidecar.Message) error {
 	if err != nil {
 		return err
 	}
-	if h.proposals != nil && h.codec.Type(e.Message) == msgProp {
+	if kind := h.codec.Type(e.Message); kind == msgSnap {
+		return errors.New("the MsgSnap arrived without its data")
+	} else if kind == msgProp && h.proposals != nil {
 		return h.proposals.add(ctx, e, len(m.Raftpb))
 	}
 	return h.node.Step(ctx, e)
@@ -203,19 +202,18 @@ func (h *handler[M]) ReceiveSnapshot(ctx context.Context, s sidecar.Snapshot) er
 	if !s.Inline && h.stepSnapshot != nil {
 		return h.stepSnapshot(ctx, e, s.Data, s.Size)
 	}
-	if s.Size > 0 {
-		if _, old := h.codec.SwapSnapshotData(e.Message, nil); len(old) > 0 {
-			return fmt.Errorf("the MsgSnap has both snapshot.data and %d bytes of separate data; implement StepSnapshot", s.Size)
-		}
-		data := make([]byte, s.Size)
-		if _, err := io.ReadFull(s.Data, data); err != nil {
-			return err
-		}
-		e.Message, _ = h.codec.SwapSnapshotData(e.Message, data)
+	if _, old := h.codec.SwapSnapshotData(e.Message, nil); len(old) > 0 && s.Size > 0 {
+		return fmt.Errorf("the MsgSnap has both snapshot.data and %d bytes of separate data; use StartStreaming", s.Size)
 	}
-	// Read the end of the data too. It confirms that the offer was still valid, even if the data is empty.
-	if _, err := io.Copy(io.Discard, s.Data); err != nil || ctx.Err() != nil {
+	data, err := s.ReadAll()
+	if tooLarge := new(sidecar.TooLargeError); errors.As(err, &tooLarge) {
+		return fmt.Errorf("%w; send it with SendSnapshot, and pass a StepSnapshot function to StartStreaming", tooLarge)
+	}
+	if err != nil || ctx.Err() != nil {
 		return cmp.Or(err, ctx.Err())
+	}
+	if len(data) > 0 {
+		e.Message, _ = h.codec.SwapSnapshotData(e.Message, data)
 	}
 	return h.node.Step(ctx, e)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"log/slog"
 	"slices"
 	"strings"
 	"testing"
@@ -12,10 +11,15 @@ import (
 	"rafthttp.dev/sidecar"
 )
 
-// A textCodec has strings as messages, and cannot decode "garbage".
+// A textCodec has strings as messages, and cannot decode "garbage". Snapshot data follows a slash.
 type textCodec struct{ Codec[string] }
 
-func (textCodec) Type(string) int32 { return msgApp }
+func (textCodec) Type(m string) int32 { return int32(m[1]) }
+
+func (textCodec) SwapSnapshotData(m string, data []byte) (string, []byte) {
+	m, old, _ := strings.Cut(m, "/")
+	return m + "/" + string(data), []byte(old)
+}
 
 func (textCodec) Unmarshal(b []byte) (string, error) {
 	if string(b) == "garbage" {
@@ -45,8 +49,8 @@ func TestBadMessageFailsAlone(t *testing.T) {
 	} {
 		t.Run(want, func(t *testing.T) {
 			ctx, node := context.Background(), &recorder{}
-			config := sidecar.Config{URL: "unix:/nonexistent", Member: 1, Logger: slog.New(slog.NewTextHandler(io.Discard, nil))}
-			c, err := Start[string](config, textCodec{}, node, true, false)
+			config := sidecar.Config{URL: "unix:/nonexistent", Member: 1, Logger: discard}
+			c, err := Start[string](config, textCodec{}, node, node.StepSnapshot, true, false)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -65,5 +69,13 @@ func TestBadMessageFailsAlone(t *testing.T) {
 				t.Errorf("stepped %q with error %v, want only the good message", node.stepped, err)
 			}
 		})
+	}
+}
+
+func TestMsgSnapWithoutDataIsDropped(t *testing.T) {
+	node := make(events, 1)
+	h := &handler[string]{codec: textCodec{}, node: node}
+	if err := h.Receive(context.Background(), sidecar.Message{Member: 2, Raftpb: []byte{8, msgSnap}}); err == nil || len(node) > 0 {
+		t.Errorf("stepped %d messages with error %v", len(node), err)
 	}
 }

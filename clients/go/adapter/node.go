@@ -25,21 +25,21 @@ type Node[M, Status any] interface {
 	ReportSnapshot(id uint64, status Status)
 }
 
-// Start starts a client for a node with one group, which may implement [SnapshotStepper]. finish and failure are the
-// statuses to report for snapshots.
-func Start[M, Status any](config sidecar.Config, codec Codec[M], node Node[M, Status], finish, failure Status) (*Client[M], error) {
+// Start starts a client for a node with one group. step may be nil. finish and failure are the statuses to report for
+// snapshots.
+func Start[M, Status any](config sidecar.Config, codec Codec[M], node Node[M, Status], step StepSnapshot[M], finish, failure Status) (*Client[M], error) {
 	h := &handler[M]{
 		codec:     codec,
 		node:      oneGroup[M, Status]{node, finish, failure},
 		proposals: &proposals[M]{queue: make(chan proposal[M], maxProposals)},
 		log:       newLogger(config),
 	}
-	if stepper, ok := node.(SnapshotStepper[M]); ok {
+	if step != nil {
 		h.stepSnapshot = func(ctx context.Context, e Envelope[M], data io.Reader, size int64) error {
 			if e.Group != 0 {
 				return unknownGroup(e.Group)
 			}
-			return stepper.StepSnapshot(ctx, e.Message, data, size)
+			return step(ctx, e.Message, data, size)
 		}
 	}
 	c, err := start(config, h)

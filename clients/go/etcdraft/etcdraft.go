@@ -22,15 +22,24 @@ type Envelope = adapter.Envelope[*raftpb.Message]
 // A Client sends a node's messages, and delivers received messages and reports to it. It embeds [sidecar.Client].
 type Client = adapter.Client[*raftpb.Message]
 
-// Start returns a client that connects in the background. It fails only if the configuration is invalid. To stream
-// snapshot data, node implements [adapter.SnapshotStepper].
+// Start returns a client that connects in the background. It fails only if the configuration is invalid.
 func Start(config sidecar.Config, node Node) (*Client, error) {
-	return adapter.Start(config, codec{}, node, raft.SnapshotFinish, raft.SnapshotFailure)
+	return StartStreaming(config, node, nil)
+}
+
+// StartStreaming is like [Start], but passes separate snapshot data to step, so that it need not fit in memory.
+func StartStreaming(config sidecar.Config, node Node, step adapter.StepSnapshot[*raftpb.Message]) (*Client, error) {
+	return adapter.Start(config, codec{}, node, step, raft.SnapshotFinish, raft.SnapshotFailure)
 }
 
 // StartGroups is like [Start] for a node with many groups.
 func StartGroups(config sidecar.Config, node Groups) (*Client, error) {
-	return adapter.StartGroups(config, codec{}, node)
+	return StartStreamingGroups(config, node, nil)
+}
+
+// StartStreamingGroups is like [StartStreaming] for a node with many groups.
+func StartStreamingGroups(config sidecar.Config, node Groups, step adapter.StepSnapshot[Envelope]) (*Client, error) {
+	return adapter.StartGroups(config, codec{}, node, step)
 }
 
 type codec struct{}

@@ -150,7 +150,9 @@ func TestWithSidecars(t *testing.T) {
 
 	receiver.Close()
 	streaming := streamingNode{newNode(), make(chan string, 1)}
-	receiver = start(t, config2, streaming)
+	receiver, err = StartStreaming(config2, streaming, streaming.StepSnapshot)
+	check(t, err)
+	defer receiver.Close()
 	awaitLink(t, sender, streaming.node)
 
 	t.Run("SeparateDataIsStreamed", func(t *testing.T) {

@@ -78,7 +78,7 @@ func (t handler) ReceiveSnapshot(session context.Context, s sidecar.Snapshot) er
 		return err
 	}
 	if h.largeAppend {
-		return t.receiveLargeAppend(session, h, s.Data)
+		return t.receiveLargeAppend(session, h, s)
 	}
 	// Raft reads from a pipe, because it may still be reading when the session ends and s.Data becomes invalid.
 	r, w := io.Pipe()
@@ -94,8 +94,8 @@ func (t handler) ReceiveSnapshot(session context.Context, s sidecar.Snapshot) er
 	return result.Error
 }
 
-func (t handler) receiveLargeAppend(session context.Context, h header, data io.Reader) error {
-	encoded, err := io.ReadAll(data)
+func (t handler) receiveLargeAppend(session context.Context, h header, s sidecar.Snapshot) error {
+	encoded, err := s.ReadAll()
 	if err != nil {
 		return err
 	}

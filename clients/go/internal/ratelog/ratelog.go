@@ -7,7 +7,12 @@ import (
 	"time"
 )
 
-const interval = 5 * time.Second
+const (
+	interval = 5 * time.Second
+
+	// Further distinct messages share one rate limit.
+	maxMessages = 64
+)
 
 // A Logger is a [slog.Logger] that can also suppress repeated warnings.
 type Logger struct {
@@ -26,17 +31,20 @@ func New(log *slog.Logger) *Logger {
 	return &Logger{Logger: log, last: map[string]warning{}}
 }
 
-// Limited logs a warning unless the same message was logged in the last five seconds. Every distinct message is
-// remembered, so unbounded values belong in args.
+// Limited logs a warning unless the same message was logged in the last five seconds. Values belong in args.
 func (l *Logger) Limited(message string, args ...any) {
 	l.mu.Lock()
-	last := l.last[message]
+	key := message
+	if _, known := l.last[key]; !known && len(l.last) >= maxMessages {
+		key = ""
+	}
+	last := l.last[key]
 	if time.Since(last.logged) < interval {
-		l.last[message] = warning{last.logged, last.suppressed + 1}
+		l.last[key] = warning{last.logged, last.suppressed + 1}
 		l.mu.Unlock()
 		return
 	}
-	l.last[message] = warning{logged: time.Now()}
+	l.last[key] = warning{logged: time.Now()}
 	l.mu.Unlock()
 	if last.suppressed > 0 {
 		args = append(args, "suppressed", last.suppressed)
