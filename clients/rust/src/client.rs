@@ -15,6 +15,9 @@ use crate::state::Shared;
 use crate::throttle::Throttle;
 use crate::{Config, Error, Event, Loss, Message, Peer, Priority, Result, Snapshot, snapshot};
 
+/// Further reasons for a loss share one rate limit.
+const MAX_LOSS_LOGS: usize = 64;
+
 /// The sending half of a node's connection to its sidecar. Clones share the session.
 ///
 /// Only [`start`](Client::start) and [`send_snapshot`](Client::send_snapshot) need a Tokio runtime. The methods that
@@ -123,7 +126,7 @@ impl Client {
 
     /// Returns the sidecar's size limit for [`Message::raftpb`] if there is a session. A peer's limit may be lower.
     pub fn max_message_bytes(&self) -> Option<u64> {
-        self.shared.with(|state| state.session.as_ref().map(|session| session.max_message_bytes))
+        self.shared.with(|state| state.session.as_ref().map(|session| session.handle.max_message_bytes))
     }
 
     /// Flushes the queued messages for at most a second, and stops the client. All pending calls return.
@@ -162,7 +165,8 @@ impl Events {
         self.shared.received.notify_waiters();
         match &event {
             Event::Loss(Loss { member, reason, detail, .. }) if !detail.is_empty() => {
-                let log = self.loss_logs.entry(reason.clone()).or_default();
+                let has_own_log = self.loss_logs.len() < MAX_LOSS_LOGS || self.loss_logs.contains_key(reason);
+                let log = self.loss_logs.entry(if has_own_log { reason.clone() } else { String::new() }).or_default();
                 log.warn(format_args!("dropped messages to member {member:x} ({reason}): {detail}"));
             }
             _ => {}

@@ -13,14 +13,15 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use crate::proto::{FromNode, ToNode, from_node, to_node};
+use crate::state::{PING_INTERVAL, SESSION_TIMEOUT};
 use crate::{Config, Error, Result};
 
 /// Small, because an urgent message cannot overtake the data in a socket buffer.
 const SOCKET_BUFFER_BYTES: usize = 128 << 10;
 const READ_BYTES: usize = 64 << 10;
-const MAX_RESPONSE_BYTES: usize = 16 << 10;
-/// The size limit of any protobuf message.
-const MAX_FRAME_BYTES: usize = i32::MAX as usize;
+const MAX_RESPONSE_BYTES: usize = 8 << 10;
+/// The size limit of a frame. On a session, the sidecar's limit for messages is added; see rule 11 of the protocol.
+const BASE_FRAME_BYTES: u64 = 2 << 20;
 const MAX_VARINT_BYTES: usize = 10;
 
 trait Stream: AsyncRead + AsyncWrite + Debug + Send + Sync + Unpin {}
@@ -117,7 +118,7 @@ impl Connector {
         stream.write_all((request + "\r\n").as_bytes()).await?;
         stream.flush().await?;
         let (input, output) = tokio::io::split(stream);
-        let mut reader = Reader { input, buffer: BytesMut::new(), timeout: Duration::MAX };
+        let mut reader = Reader { input, buffer: BytesMut::new(), max_frame_bytes: BASE_FRAME_BYTES, is_pinged: false };
         reader.read_upgrade().await?;
         Ok((reader, Writer(output)))
     }
@@ -127,8 +128,9 @@ impl Connector {
 pub(crate) struct Reader {
     input: ReadHalf<Box<dyn Stream>>,
     buffer: BytesMut,
-    /// How long a read may wait for its first byte.
-    pub(crate) timeout: Duration,
+    pub(crate) max_frame_bytes: u64,
+    /// Whether the sidecar pings, so that silence fails a read.
+    pub(crate) is_pinged: bool,
 }
 
 impl Reader {
@@ -156,9 +158,13 @@ impl Reader {
     fn decode(&mut self) -> io::Result<Option<ToNode>> {
         let mut rest = &self.buffer[..];
         let length = match prost::decode_length_delimiter(&mut rest) {
-            Ok(length) if length <= MAX_FRAME_BYTES => length,
+            Ok(length) if length as u64 <= self.max_frame_bytes => length,
+            Ok(length) => {
+                let error = format!("frame of {length} bytes exceeds the limit of {} bytes", self.max_frame_bytes);
+                return Err(io::Error::new(io::ErrorKind::InvalidData, error));
+            }
             Err(_) if self.buffer.len() < MAX_VARINT_BYTES => return Ok(None),
-            _ => return Err(io::Error::new(io::ErrorKind::InvalidData, "invalid frame length")),
+            Err(_) => return Err(io::Error::new(io::ErrorKind::InvalidData, "invalid frame length")),
         };
         if rest.len() < length {
             return Ok(None);
@@ -172,11 +178,18 @@ impl Reader {
         if self.buffer.capacity() == self.buffer.len() {
             self.buffer.reserve(READ_BYTES.max(self.buffer.len()));
         }
-        match timeout(self.timeout, self.input.read_buf(&mut self.buffer)).await {
-            Ok(Ok(0)) => Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the sidecar closed the connection")),
-            Ok(read) => read.map(drop),
-            Err(_) => Err(io::Error::new(io::ErrorKind::TimedOut, format!("no input for {:?}", self.timeout))),
+        // Wait in steps. A single timeout could expire while this process is stalled, although input has arrived.
+        let mut silence = Duration::ZERO;
+        while !self.is_pinged || silence < SESSION_TIMEOUT {
+            match timeout(PING_INTERVAL, self.input.read_buf(&mut self.buffer)).await {
+                Ok(Ok(0)) => {
+                    return Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the sidecar closed the connection"));
+                }
+                Ok(read) => return read.map(drop),
+                Err(_) => silence += PING_INTERVAL,
+            }
         }
+        Err(io::Error::new(io::ErrorKind::TimedOut, format!("the sidecar was silent for {SESSION_TIMEOUT:?}")))
     }
 
     async fn read_upgrade(&mut self) -> Result<()> {

@@ -1,3 +1,4 @@
+use std::io;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -17,8 +18,11 @@ pub struct Message {
 }
 
 impl Message {
-    pub(crate) fn from_proto(RaftMessage { member, group, raftpb }: RaftMessage) -> Message {
-        Message { member, group, raftpb }
+    pub(crate) fn from_proto(RaftMessage { member, group, raftpb }: RaftMessage) -> io::Result<Message> {
+        match member {
+            0 => Err(io::Error::new(io::ErrorKind::InvalidData, "the sidecar sent a message without a sender")),
+            _ => Ok(Message { member, group, raftpb }),
+        }
     }
 
     pub(crate) fn into_proto(self) -> RaftMessage {

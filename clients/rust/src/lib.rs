@@ -20,6 +20,7 @@ pub mod raft_rs;
 mod session;
 mod snapshot;
 mod state;
+mod system;
 mod throttle;
 #[cfg(feature = "tls")]
 mod tls;

@@ -321,7 +321,11 @@ impl Transport {
             crate::Event::Message(message) => {
                 let from = message.member;
                 let log = |error| self.drop_log.warn(format_args!("dropped a message from member {from:x}: {error}"));
-                Event::Message(Envelope::decode(&message).map_err(log).ok()?)
+                let envelope = Envelope::decode(&message).and_then(|envelope| match envelope.message.get_msg_type() {
+                    MessageType::MsgSnapshot => Err(io::Error::other("the MsgSnap arrived without its data").into()),
+                    _ => Ok(envelope),
+                });
+                Event::Message(envelope.map_err(log).ok()?)
             }
             crate::Event::Snapshot(offer) => match Envelope::decode(offer.message()) {
                 Ok(envelope) if self.stream_snapshots && !offer.is_inline() => Event::SnapshotOffer(envelope, offer),
@@ -385,11 +389,7 @@ async fn read_data(download: &mut Download, size: u64, message: &mut Message) ->
         let reason = "the snapshot has both snapshot.data and separate data; enable Transport::stream_snapshots";
         return Err(Error::Rejected(reason.into()));
     }
-    let mut data = Vec::new();
-    data.try_reserve_exact(size.try_into().unwrap_or(usize::MAX)).map_err(io::Error::from)?;
-    while let Some(chunk) = download.chunk().await? {
-        data.extend_from_slice(&chunk);
-    }
+    let data = download.read_to_end().await?;
     #[allow(clippy::useless_conversion, reason = "the field's type depends on the codec")]
     if !data.is_empty() {
         message.mut_snapshot().data = data.into();

@@ -6,22 +6,25 @@ use std::time::Duration;
 
 use log::{info, warn};
 use tokio::select;
+use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::connection::{Reader, Writer};
 use crate::proto::to_node::Frame;
 use crate::proto::{self, Hello, from_node};
 use crate::snapshot::Offer;
-use crate::state::{SESSION_TIMEOUT, SessionHandle, Shared};
+use crate::state::{PING_INTERVAL, SESSION_TIMEOUT, SessionHandle, Shared};
+use crate::system::uptime;
 use crate::throttle::Throttle;
 use crate::{Config, Error, Event, Loss, Message, Result};
 
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
-const PING_INTERVAL: Duration = Duration::from_secs(1);
 const MIN_BACKOFF: Duration = Duration::from_millis(100);
 const MAX_BACKOFF: Duration = Duration::from_secs(1);
 /// How long a closing client may flush its queues.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
+/// Further offers are ignored. A sidecar has at most 256 on offer, and one more for each of 256 peers.
+const MAX_FETCHES: usize = 512;
 
 pub(crate) struct SessionTask {
     shared: Arc<Shared>,
@@ -59,8 +62,13 @@ impl SessionTask {
             let reason = match handshake {
                 Ok((reader, writer, session)) => {
                     info!("connected to the sidecar at {url}");
-                    (backoff, failures) = (MIN_BACKOFF, Throttle::default());
-                    self.serve(reader, writer, session).await
+                    let start = Instant::now();
+                    let reason = self.serve(reader, writer, session).await;
+                    // A short session does not reset the delay: two nodes may be replacing each other's sessions.
+                    if start.elapsed() > MAX_BACKOFF {
+                        (backoff, failures) = (MIN_BACKOFF, Throttle::default());
+                    }
+                    reason
                 }
                 Err(reason) => reason,
             };
@@ -80,7 +88,7 @@ impl SessionTask {
         let (mut reader, mut writer) = self.shared.connector.connect().await?;
         let membership = self.shared.with(|state| state.membership_to_send());
         let hello = Hello { member: self.config.member, cluster: self.config.cluster, membership };
-        let hello_sent = Instant::now();
+        let hello_sent = uptime();
         writer.write([from_node::Frame::Hello(hello)]).await?;
         loop {
             if let Frame::Welcome(welcome) = reader.read().await? {
@@ -91,17 +99,25 @@ impl SessionTask {
 
     /// Runs one session, and returns why it ended.
     async fn serve(&self, mut reader: Reader, mut writer: Writer, session: SessionHandle) -> Error {
-        reader.timeout = SESSION_TIMEOUT;
+        reader.is_pinged = true;
+        reader.max_frame_bytes += session.max_message_bytes;
         self.shared.status.notify_waiters();
-        let written = select! {
-            Err(reason) = self.read(&mut reader, &session) => return reason,
-            written = self.write(&mut writer) => written,
-            () = session.ended.cancelled() => {
-                return io::Error::other(format!("the process was suspended for over {SESSION_TIMEOUT:?}")).into();
-            }
+        let outcome = select! {
+            Err(reason) = self.read(&mut reader, &session) => Err(reason),
+            written = self.write(&mut writer) => Ok(written),
+            () = session.ended.cancelled() => Err(Error::Disconnected),
             () = self.ping() => unreachable!("pings never end"),
         };
+        // Only a suspension ends the session elsewhere. An I/O error is then only its consequence.
+        if self.shared.with(|state| state.session.is_none()) {
+            return io::Error::other(format!("this process was suspended or stalled for over {SESSION_TIMEOUT:?}"))
+                .into();
+        }
         self.shared.with(|state| state.end_session());
+        let written = match outcome {
+            Ok(written) => written,
+            Err(reason) => return reason,
+        };
         // After a failed write, the input may hold a Goodbye. After the last write, closing a socket that has unread
         // input would reset it and lose the output.
         match (timeout(CLOSE_TIMEOUT, reader.drain()).await, written) {
@@ -134,28 +150,35 @@ impl SessionTask {
     }
 
     async fn read(&self, reader: &mut Reader, session: &SessionHandle) -> Result<()> {
+        let (fetches, mut ignored, mut is_draining) =
+            (Arc::new(Semaphore::new(MAX_FETCHES)), Throttle::default(), false);
         loop {
             match reader.read().await? {
                 Frame::Message(message) => {
                     let bytes = message.raftpb.len();
-                    self.deliver(Event::Message(Message::from_proto(message)), bytes).await;
+                    self.deliver(Event::Message(Message::from_proto(message)?), bytes).await;
                 }
                 Frame::SnapshotOffer(offer) => {
-                    let offer = Offer::new(offer, session.clone(), self.shared.connector.clone());
+                    let Ok(slot) = fetches.clone().try_acquire_owned() else {
+                        ignored.warn(format_args!("ignored a snapshot: {MAX_FETCHES} are being received"));
+                        continue;
+                    };
+                    let offer = Offer::new(offer, session.clone(), self.shared.connector.clone(), slot)?;
                     let bytes = offer.message().raftpb.len();
                     self.deliver(Event::Snapshot(offer), bytes).await;
                 }
                 Frame::Loss(proto::Loss { member, groups, reason, detail }) => {
-                    let bytes = size_of_val(&groups[..]) + detail.len();
+                    let bytes = size_of_val(&groups[..]) + reason.len() + detail.len();
                     self.deliver(Event::Loss(Loss { member, groups, reason, detail }), bytes).await;
                 }
                 Frame::MembershipResult(result) => {
                     let result = result.into_result().inspect_err(|error| warn!("failed to update peers: {error}"));
                     self.shared.with(|state| state.answer_membership(&result));
                 }
-                Frame::Draining(draining) => {
+                Frame::Draining(draining) if !is_draining => {
+                    is_draining = true;
                     info!("the sidecar is shutting down");
-                    let grace = Duration::from_millis(draining.grace_millis);
+                    let grace = Duration::from_millis(draining.grace_millis.min(i32::MAX as u64));
                     self.shared.with(|state| state.notify(Event::Draining(grace)));
                 }
                 _ => {}

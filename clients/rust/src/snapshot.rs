@@ -1,18 +1,20 @@
 //! Snapshot transfers. Each has its own connection, which its future or its [`Download`] owns.
 
+use std::io;
 use std::pin::pin;
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::select;
-use tokio::sync::{Notify, SemaphorePermit};
+use tokio::sync::{Notify, OwnedSemaphorePermit, SemaphorePermit};
 
 use crate::connection::{Connector, Reader, Writer};
 use crate::proto::from_node::Frame;
 use crate::proto::{self, End, FetchSnapshot, SendSnapshot, SnapshotOffer, to_node};
 use crate::state::SessionHandle;
-use crate::{Message, Result};
+use crate::system::max_in_memory_bytes;
+use crate::{Error, Message, Result};
 
 const CHUNK_BYTES: usize = 256 << 10;
 
@@ -84,12 +86,25 @@ pub struct Offer {
     size: u64,
     session: SessionHandle,
     connector: Arc<Connector>,
+    slot: OwnedSemaphorePermit,
 }
 
 impl Offer {
-    pub(crate) fn new(offer: SnapshotOffer, session: SessionHandle, connector: Arc<Connector>) -> Offer {
-        let SnapshotOffer { id, message, inline, size } = offer;
-        Offer { id, message: Message::from_proto(message.unwrap_or_default()), inline, size, session, connector }
+    pub(crate) fn new(
+        SnapshotOffer { id, message, inline, size }: SnapshotOffer,
+        session: SessionHandle,
+        connector: Arc<Connector>,
+        slot: OwnedSemaphorePermit,
+    ) -> Result<Offer> {
+        Ok(Offer {
+            id,
+            message: Message::from_proto(message.unwrap_or_default())?,
+            inline,
+            size,
+            session,
+            connector,
+            slot,
+        })
     }
 
     /// Returns the MsgSnap. Do not pass it to Raft without its data.
@@ -116,7 +131,15 @@ impl Offer {
         let (reader, mut writer) = self.session.run(self.connector.connect()).await?;
         let request = Frame::FetchSnapshot(FetchSnapshot { session: self.session.id, id: self.id });
         self.session.run(async { Ok(writer.write([request]).await?) }).await?;
-        Ok(Download { reader, writer, session: self.session, is_complete: false })
+        Ok(Download {
+            reader,
+            writer,
+            session: self.session,
+            size: self.size,
+            received: 0,
+            end: None,
+            _slot: self.slot,
+        })
     }
 }
 
@@ -128,24 +151,62 @@ pub struct Download {
     reader: Reader,
     writer: Writer,
     pub(crate) session: SessionHandle,
-    is_complete: bool,
+    size: u64,
+    received: u64,
+    /// How the data ended.
+    end: Option<Result<()>>,
+    _slot: OwnedSemaphorePermit,
 }
 
 impl Download {
-    /// Returns the next chunk, or `None` once the data is complete. Cancel safe.
+    /// Returns the next chunk, or `None` once the data is complete. Fails unless it has the offered size. Cancel safe.
     pub async fn chunk(&mut self) -> Result<Option<Bytes>> {
-        while !self.is_complete {
-            match self.session.run(self.reader.read()).await? {
-                to_node::Frame::Chunk(chunk) => return Ok(Some(chunk)),
-                to_node::Frame::End(_) => self.is_complete = true,
-                _ => {}
+        let invalid = |error: String| Err(io::Error::new(io::ErrorKind::InvalidData, error).into());
+        let (size, received) = (self.size, self.received);
+        loop {
+            if let Some(end) = &self.end {
+                return end.clone().map(|()| None);
             }
+            self.end = Some(match self.session.run(self.reader.read()).await {
+                Ok(to_node::Frame::Chunk(chunk)) if chunk.len() as u64 <= size - received => {
+                    self.received += chunk.len() as u64;
+                    return Ok(Some(chunk));
+                }
+                Ok(to_node::Frame::Chunk(_)) => {
+                    invalid(format!("snapshot data exceeds the offered size of {size} bytes"))
+                }
+                Ok(to_node::Frame::End(_)) if received == size => Ok(()),
+                Ok(to_node::Frame::End(_)) => invalid(format!("snapshot data ended after {received} of {size} bytes")),
+                Ok(_) => continue,
+                Err(error) => Err(error),
+            });
         }
-        Ok(None)
     }
 
-    /// Reports to the sender that Raft has accepted the snapshot.
-    pub async fn accept(self) -> Result<()> {
+    /// Reads the remaining data into memory. The limit is half of the memory that the process may use, according to
+    /// its container, `ulimit -v` and the machine; on systems other than Linux, 2 GiB.
+    pub async fn read_to_end(&mut self) -> Result<Vec<u8>> {
+        let (mut data, size, limit) = (Vec::new(), self.size - self.received, max_in_memory_bytes());
+        let problem = if size > limit {
+            Some(format!("exceeds the in-memory limit of {limit} bytes"))
+        } else {
+            data.try_reserve_exact(size.try_into().unwrap_or(usize::MAX)).err().map(|_| "cannot be allocated".into())
+        };
+        if let Some(problem) = problem {
+            return Err(Error::Rejected(format!(
+                "snapshot data of {size} bytes {problem}; send it with send_snapshot, and stream it with \
+                 Download::chunk (for raft-rs, enable Transport::stream_snapshots)"
+            )));
+        }
+        while let Some(chunk) = self.chunk().await? {
+            data.extend_from_slice(&chunk);
+        }
+        Ok(data)
+    }
+
+    /// Reports to the sender that Raft has accepted the snapshot, after discarding any unread data.
+    pub async fn accept(mut self) -> Result<()> {
+        while self.chunk().await?.is_some() {}
         self.respond(String::new()).await
     }
 

@@ -7,7 +7,6 @@ use std::task::{Poll, Waker};
 use std::time::Duration;
 
 use tokio::sync::{Notify, Semaphore, oneshot};
-use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use crate::connection::Connector;
@@ -15,10 +14,14 @@ use crate::peer::Membership;
 use crate::proto::from_node::Frame;
 use crate::proto::{self, Ping, Welcome};
 use crate::queue::Queue;
+use crate::system::uptime;
 use crate::{Error, Event, Loss, Message, Priority, Result};
 
 /// How long either side may be silent or suspended. The protocol fixes the value.
 pub(crate) const SESSION_TIMEOUT: Duration = Duration::from_secs(4);
+pub(crate) const PING_INTERVAL: Duration = Duration::from_secs(1);
+/// No sidecar has a higher size limit.
+const MAX_MESSAGE_BYTES: u64 = 512 << 20;
 /// Holds a round of about 80,000 heartbeats.
 const URGENT_BYTES: usize = 8 << 20;
 pub(crate) const BULK_BYTES: usize = 32 << 20;
@@ -57,7 +60,7 @@ impl Shared {
     pub(crate) fn with<T>(&self, action: impl FnOnce(&mut State) -> T) -> T {
         let mut state = self.state.lock().unwrap();
         // Every access checks this, because any thread may be the first to resume.
-        if state.session.as_ref().is_some_and(|session| session.last_ping.elapsed() >= SESSION_TIMEOUT) {
+        if state.session.as_ref().is_some_and(|session| uptime() - session.last_ping >= SESSION_TIMEOUT) {
             state.end_session();
         }
         let result = action(&mut state);
@@ -86,6 +89,7 @@ impl Shared {
 pub(crate) struct SessionHandle {
     pub(crate) id: u64,
     pub(crate) reports_progress: bool,
+    pub(crate) max_message_bytes: u64,
     pub(crate) ended: CancellationToken,
 }
 
@@ -100,18 +104,18 @@ impl SessionHandle {
 #[derive(Debug)]
 pub(crate) struct Session {
     pub(crate) handle: SessionHandle,
-    pub(crate) max_message_bytes: u64,
     pub(crate) inbox: Queue<Event>,
     urgent: Queue<Frame>,
     bulk: Queue<Frame>,
     recipients: BTreeSet<u64>,
     transfers: BTreeMap<u64, Arc<Semaphore>>,
-    last_ping: Instant,
+    /// The [`uptime`] at the last ping.
+    last_ping: Duration,
 }
 
 impl Session {
     pub(crate) fn ping(&mut self) {
-        self.last_ping = Instant::now();
+        self.last_ping = uptime();
         self.urgent.push(Frame::Ping(Ping {}), 0);
     }
 
@@ -206,15 +210,15 @@ impl State {
     }
 
     /// Counts the Hello as the first ping, so that a suspension during the handshake ends the session too.
-    pub(crate) fn start_session(&mut self, welcome: Welcome, hello_sent: Instant) -> SessionHandle {
+    pub(crate) fn start_session(&mut self, welcome: Welcome, hello_sent: Duration) -> SessionHandle {
         let handle = SessionHandle {
             id: welcome.session,
             reports_progress: welcome.reports_progress,
+            max_message_bytes: welcome.max_message_bytes.min(MAX_MESSAGE_BYTES),
             ended: CancellationToken::new(),
         };
         self.session = Some(Session {
             handle: handle.clone(),
-            max_message_bytes: welcome.max_message_bytes,
             inbox: Queue::new(INBOX_BYTES),
             urgent: Queue::new(URGENT_BYTES),
             bulk: Queue::new(BULK_BYTES),

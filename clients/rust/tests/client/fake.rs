@@ -23,15 +23,20 @@ impl Sidecar {
         (Sidecar(listener), config)
     }
 
-    /// Accepts and upgrades a connection, and returns it with its first frame.
-    pub async fn accept(&self) -> (Connection, In) {
+    /// Accepts a connection, and responds to its request.
+    pub async fn respond(&self, response: &str) -> Connection {
         let mut stream = BufReader::new(soon(self.0.accept()).await.unwrap().0);
         let mut request = String::new();
         while !request.ends_with("\r\n\r\n") {
             assert_ne!(stream.read_line(&mut request).await.unwrap(), 0);
         }
-        stream.write_all(b"HTTP/1.1 101 Switching Protocols\r\n\r\n").await.unwrap();
-        let mut connection = Connection(stream);
+        stream.write_all(response.as_bytes()).await.unwrap();
+        Connection(stream)
+    }
+
+    /// Accepts and upgrades a connection, and returns it with its first frame.
+    pub async fn accept(&self) -> (Connection, In) {
+        let mut connection = self.respond("HTTP/1.1 101 Switching Protocols\r\n\r\n").await;
         let first = connection.read().await.unwrap();
         (connection, first)
     }

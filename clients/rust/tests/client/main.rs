@@ -2,6 +2,7 @@
 #![cfg(unix)]
 
 mod fake;
+mod faulty_sidecar;
 #[allow(clippy::enum_variant_names, dead_code)]
 #[path = "../../src/proto.rs"]
 #[rustfmt::skip]

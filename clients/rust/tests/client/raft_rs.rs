@@ -102,9 +102,10 @@ async fn holds_proposals_for_a_leader_only_within_their_session() {
 }
 
 #[tokio::test]
-async fn skips_undecodable_message() {
+async fn skips_undecodable_message_and_snapshot_without_data() {
     let (_sidecar, mut session, mut node) = connect().await;
     session.write(Out::Message(RaftMessage { member: 2, group: 0, raftpb: vec![0xff].into() })).await;
+    session.write(Out::Message(routed(&snapshot("")))).await;
     session.write(Out::Message(routed(&message(MessageType::MsgHeartbeat, 3)))).await;
     assert!(matches!(node.next().await, Event::Message(envelope) if envelope.message.term == 3));
     session.write(Out::Draining(Draining { grace_millis: 5000 })).await;

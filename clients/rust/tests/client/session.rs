@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use rafthttp_sidecar::{Client, Config, Error, Event, Events, Message, Peer, Priority, Snapshot};
-use tokio::io::{self, AsyncWriteExt};
+use tokio::io;
 use tokio::task::JoinHandle;
 
 use crate::fake::{Connection, In, Out, Sidecar, WELCOME, result};
@@ -35,6 +35,11 @@ fn message(group: u64, bytes: usize) -> Message {
 
 fn incoming(group: u64, bytes: usize) -> Out {
     Out::Message(RaftMessage { member: 2, group, raftpb: vec![0; bytes].into() })
+}
+
+fn offer() -> Out {
+    let message = Some(RaftMessage { member: 2, ..RaftMessage::default() });
+    Out::SnapshotOffer(SnapshotOffer { message, ..SnapshotOffer::default() })
 }
 
 async fn groups_until_closed(mut session: Connection) -> Vec<u64> {
@@ -93,10 +98,9 @@ async fn reports_recipients_and_later_messages_when_session_ends() {
 }
 
 #[tokio::test]
-async fn delivers_in_order_beyond_inbox_capacity_and_skips_unknown_frames() {
+async fn delivers_in_order_beyond_inbox_capacity() {
     let (_sidecar, mut session, _client, mut events) = connect().await;
     let write = async {
-        session.0.write_all(&[3, 0xfa, 0x07, 0]).await.unwrap(); // Field 127.
         for group in 0..40 {
             session.write(incoming(group, 1 << 20)).await;
         }
@@ -248,13 +252,19 @@ async fn sends_no_snapshot_data_before_sidecar_is_ready() {
 }
 
 #[tokio::test]
-async fn fails_download_when_data_is_truncated() {
-    let (sidecar, mut session, _client, mut events) = connect().await;
-    session.write(Out::SnapshotOffer(SnapshotOffer::default())).await;
-    let Event::Snapshot(offer) = next(&mut events).await else { panic!("expected an offer") };
-    let (download, transfer) = tokio::join!(offer.fetch(), sidecar.accept());
-    drop(transfer);
-    assert!(matches!(download.unwrap().chunk().await, Err(Error::Io(_))));
+async fn ignores_surplus_offers() {
+    let (_sidecar, mut session, _client, mut events) = connect().await;
+    let mut held = Vec::new();
+    for _ in 0..512 {
+        session.write(offer()).await;
+        held.push(next(&mut events).await);
+    }
+    session.write(offer()).await;
+    session.write(incoming(0, 1)).await;
+    assert!(matches!(next(&mut events).await, Event::Message(_)));
+    held.pop();
+    session.write(offer()).await;
+    assert!(matches!(next(&mut events).await, Event::Snapshot(_)));
 }
 
 #[tokio::test]
@@ -262,7 +272,7 @@ async fn ends_all_pending_calls_when_closed_while_sidecar_is_frozen() {
     let (sidecar, mut session, client, mut events) = connect().await;
     let upload = upload_forever(&client);
     let _upload = sidecar.accept().await;
-    session.write(Out::SnapshotOffer(SnapshotOffer::default())).await;
+    session.write(offer()).await;
     let Event::Snapshot(offer) = next(&mut events).await else { panic!("expected an offer") };
     let (download, _download) = tokio::join!(offer.fetch(), sidecar.accept());
     let mut download = download.unwrap();
