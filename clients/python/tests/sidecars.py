@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from rafthttp_sidecar import Client, Handler, Loss, Message, Snapshot
+from rafthttp_sidecar import session_pb2 as pb
 
 # The command that runs rafthttp, as a JSON array.
 RAFTHTTP = json.loads(os.environ.get("SIDECAR_LAUNCHER", "null")) or [Path(__file__).parents[3] / "bin/rafthttp"]
@@ -31,6 +32,14 @@ def raft_message(kind: int, sender: int, to: int, term: int = 1, padding: int = 
 
 def varint(value: int) -> bytes:
     return bytes([value]) if value < 0x80 else bytes([value & 0x7F | 0x80]) + varint(value >> 7)
+
+
+async def read_frame(reader: asyncio.StreamReader) -> pb.FromNode:
+    prefix = await reader.readexactly(1)
+    while prefix[-1] & 0x80:
+        prefix += await reader.readexactly(1)
+    size = sum((byte & 0x7F) << 7 * i for i, byte in enumerate(prefix))
+    return pb.FromNode.FromString(await reader.readexactly(size))
 
 
 def free_port() -> int:

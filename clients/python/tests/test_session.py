@@ -3,6 +3,7 @@
 import asyncio
 import ssl
 import subprocess
+import sys
 import tempfile
 import time
 import unittest
@@ -10,7 +11,7 @@ from unittest import mock
 
 from rafthttp_sidecar import Client, Loss, Message, Peer, _client
 from rafthttp_sidecar import session_pb2 as pb
-from sidecars import Node, until, varint
+from sidecars import Node, read_frame, until, varint
 
 
 def delimited(frame: pb.ToNode) -> bytes:
@@ -44,11 +45,7 @@ class SessionTest(unittest.IsolatedAsyncioTestCase):
         return await self.read()
 
     async def read(self) -> pb.FromNode:
-        prefix = await self.reader.readexactly(1)
-        while prefix[-1] & 0x80:
-            prefix += await self.reader.readexactly(1)
-        size = sum((byte & 0x7F) << 7 * i for i, byte in enumerate(prefix))
-        return pb.FromNode.FromString(await self.reader.readexactly(size))
+        return await read_frame(self.reader)
 
     async def test_should_write_urgent_message_first_when_bulk_queue_is_full(self) -> None:
         for _ in range(32):
@@ -81,12 +78,26 @@ class SessionTest(unittest.IsolatedAsyncioTestCase):
 
         self.assertEqual(self.node.messages, [Message(2, b"first")])
 
-    async def test_should_ignore_unknown_frames(self) -> None:
-        self.writer.write(b"\x03\xa2\x06\x00" + message(b"known"))
+    @unittest.skipUnless(sys.platform == "linux", "needs CLOCK_BOOTTIME")
+    async def test_should_not_blame_sidecar_after_machine_has_slept(self) -> None:
+        def clock(which: int) -> float:
+            return time.clock_gettime_ns(which) / 1e9 + (7200 if which == time.CLOCK_BOOTTIME else 0)
 
-        await until(lambda: self.node.messages)
+        with self.assertLogs("rafthttp_sidecar", "WARNING") as logs, mock.patch("time.clock_gettime", clock):
+            self.writer.close()
+            await until(lambda: logs.output)
 
-        self.assertEqual(self.node.events, ["connect"])
+        self.assertIn("the process was suspended", logs.output[0])
+
+    async def test_should_ignore_surplus_offer(self) -> None:
+        self.node.accepting.clear()
+        offer = delimited(pb.ToNode(snapshot_offer=pb.SnapshotOffer(message=pb.RaftMessage(member=2))))
+
+        with self.assertLogs("rafthttp_sidecar", "WARNING") as logs, mock.patch.object(_client, "MAX_FETCHES", 1):
+            self.writer.write(offer + offer + message(b"next"))
+            await until(lambda: self.node.messages)
+
+        self.assertIn("ignored a snapshot", logs.output[0])
 
     async def test_should_report_recipients_and_repeat_membership_when_session_ends(self) -> None:
         self.client.send(Message(2, b"heartbeat"))

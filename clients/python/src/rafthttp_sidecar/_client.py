@@ -2,16 +2,16 @@ import asyncio
 import contextlib
 import logging
 import os
-import random
 import ssl
 import time
 from collections import defaultdict, deque
-from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Iterable
+from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Iterable, Iterator
 from pathlib import Path
 from typing import NoReturn, TypeVar
 
 from . import session_pb2 as pb
 from ._connection import Connection, Dialer, encode
+from ._system import uptime
 from ._types import Handler, Loss, Message, Peer, RemovedError, SidecarError, Snapshot, WrongMemberError
 
 log = logging.getLogger("rafthttp_sidecar")
@@ -19,7 +19,7 @@ log = logging.getLogger("rafthttp_sidecar")
 # docs/reference/session.md sets these times.
 PING_SECONDS = 1
 SILENCE_SECONDS = 4
-RECONNECT_SECONDS = 0.1, 1
+MIN_BACKOFF_SECONDS, MAX_BACKOFF_SECONDS = 0.1, 1.0
 CONNECT_SECONDS = 5
 FLUSH_SECONDS = 1
 LOG_INTERVAL_SECONDS = 5
@@ -28,6 +28,9 @@ BULK_QUEUE_BYTES = 32 << 20  # Four followers with 8 MiB in flight.
 WRITE_BYTES = 64 << 10  # The bulk data per write, which an urgent message may have to wait for.
 CHUNK_BYTES = 256 << 10
 MAX_TRANSFERS_PER_MEMBER = 32
+MAX_FETCHES = 512  # A sidecar has at most 256 snapshots on offer, and one more for each of 256 peers.
+MAX_MESSAGE_BYTES = 512 << 20  # No sidecar has a higher size limit.
+MAX_LOG_KINDS = 64  # Further kinds of warnings share one rate limit.
 
 T = TypeVar("T")
 
@@ -68,11 +71,12 @@ class _Session:
         self.connection = connection
         self.id = 0
         self.reports_progress = False
+        self.draining = False
         self.urgent, self.bulk = _Queue(URGENT_QUEUE_BYTES), _Queue(BULK_QUEUE_BYTES)
         self.recipients = set[int]()
         self.transfers = defaultdict[int, asyncio.Semaphore](lambda: asyncio.Semaphore(MAX_TRANSFERS_PER_MEMBER))
         self.fetches = set[asyncio.Task[None]]()
-        self.last_ping = time.monotonic()
+        self.last_ping = uptime()
         self.writable, self.membership_applied, self.ended = asyncio.Event(), asyncio.Event(), asyncio.Event()
 
     def enqueue(self, queue: _Queue, frame: bytes) -> None:
@@ -95,13 +99,22 @@ class _Session:
     async def ping(self) -> NoReturn:
         while True:
             self.check_suspension()
-            self.last_ping = time.monotonic()
+            self.last_ping = uptime()
             self.enqueue(self.urgent, encode(pb.FromNode(ping=pb.Ping())))
             await asyncio.sleep(PING_SECONDS)
 
     def check_suspension(self) -> None:
-        if (seconds := time.monotonic() - self.last_ping) >= SILENCE_SECONDS:
+        if (seconds := uptime() - self.last_ping) >= SILENCE_SECONDS:
             raise SidecarError(f"the process was suspended or its event loop was blocked for {seconds:.1f} s")
+
+    @contextlib.contextmanager
+    def blaming_suspension(self) -> Iterator[None]:
+        """Replaces an error that is only the consequence of a suspension."""
+        try:
+            yield
+        except SidecarError:
+            self.check_suspension()
+            raise
 
     async def until_ended(self) -> NoReturn:
         await self.ended.wait()
@@ -226,7 +239,9 @@ class Client:
                 async with self._dialer.connect() as connection:
                     return await _race(result(connection, slot), upload(connection))
 
-        if error := await _race(transfer(), session.until_ended()):
+        with session.blaming_suspension():
+            error = await _race(transfer(), session.until_ended())
+        if error:
             raise SidecarError(error)
 
     def set_peers(self, peers: Iterable[Peer], removed: Iterable[int] = ()) -> asyncio.Future[None]:
@@ -285,12 +300,15 @@ class Client:
             await asyncio.sleep(FLUSH_SECONDS)
 
     async def _run_sessions(self) -> None:
+        backoff = MIN_BACKOFF_SECONDS
         while not self._closing.is_set():
             session = None
             try:
                 async with contextlib.AsyncExitStack() as cleanup:
                     session = await self._open(cleanup)
-                    await _race(self._read(session), session.write(self._closing), session.ping())
+                    start = time.monotonic()
+                    with session.blaming_suspension():
+                        await _race(self._read(session), session.write(self._closing), session.ping())
             except (RemovedError, WrongMemberError):
                 raise
             except SidecarError as error:
@@ -298,9 +316,13 @@ class Client:
                     return
                 if session:
                     log.warning("disconnected from the sidecar at %s: %s; reconnecting", self._url, error)
+                    # A short session does not reset the delay: two nodes may be replacing each other's sessions.
+                    if time.monotonic() - start > MAX_BACKOFF_SECONDS:
+                        backoff = MIN_BACKOFF_SECONDS
                 else:
                     self._warn("connect", f"cannot connect to the sidecar at {self._url}: {error}; retrying")
-                await asyncio.sleep(random.uniform(*RECONNECT_SECONDS))
+                await asyncio.sleep(backoff)
+                backoff = min(2 * backoff, MAX_BACKOFF_SECONDS)
 
     async def _open(self, cleanup: contextlib.AsyncExitStack) -> _Session:
         try:
@@ -317,7 +339,8 @@ class Client:
                 welcome = (await connection.expect("welcome")).welcome
         except TimeoutError:
             raise SidecarError(f"no welcome within {CONNECT_SECONDS} s") from None
-        session.id, self._max_message_bytes = welcome.session, welcome.max_message_bytes
+        session.id, self._max_message_bytes = welcome.session, min(welcome.max_message_bytes, MAX_MESSAGE_BYTES)
+        connection.max_frame_bytes += self._max_message_bytes
         session.reports_progress = welcome.reports_progress
         log.info("connected to the sidecar at %s", self._url)
         self._connected.set()
@@ -337,7 +360,7 @@ class Client:
     async def _read(self, session: _Session) -> NoReturn:
         while True:
             frame = await session.connection.read(SILENCE_SECONDS)
-            if time.monotonic() - session.last_ping > PING_SECONDS:
+            if uptime() - session.last_ping > PING_SECONDS:
                 await asyncio.sleep(0)  # Buffered frames are read without yielding, which would starve the pings.
             session.check_suspension()
             match frame.WhichOneof("frame"):
@@ -346,43 +369,61 @@ class Client:
                 case "loss":
                     loss = frame.loss
                     self._report(Loss(loss.member, tuple(loss.groups), loss.reason, loss.detail))
-                case "membership_result":
+                case "membership_result" if self._results:
                     if error := frame.membership_result.error:
                         self._warn("membership", f"failed to update peers: {error}")
                     self._complete_change(error)
                     if not self._results:
                         session.membership_applied.set()
+                case "snapshot_offer" if len(session.fetches) >= MAX_FETCHES:
+                    self._warn("offer", f"ignored a snapshot: {MAX_FETCHES} are being received")
                 case "snapshot_offer":
-                    fetch = asyncio.create_task(self._fetch(session, frame.snapshot_offer))
+                    offer = frame.snapshot_offer
+                    fetch = asyncio.create_task(self._fetch(session, offer, _from_proto(offer.message)))
                     session.fetches.add(fetch)
                     fetch.add_done_callback(session.fetches.discard)
-                case "draining":
+                case "draining" if not session.draining:
+                    session.draining = True
                     log.info("the sidecar is shutting down")
-                    self._handler.on_draining(frame.draining.grace_millis / 1000)
+                    self._handler.on_draining(min(frame.draining.grace_millis, 2**31 - 1) / 1000)
 
-    async def _fetch(self, session: _Session, offer: pb.SnapshotOffer) -> None:
+    async def _fetch(self, session: _Session, offer: pb.SnapshotOffer, message: Message) -> None:
+        complete = False
+
         async def chunks(connection: Connection) -> AsyncIterator[bytes]:
-            while (frame := await connection.expect("chunk", "end")).HasField("chunk"):
-                yield frame.chunk
+            nonlocal complete
+            received = 0
+            with session.blaming_suspension():
+                while (frame := await connection.expect("chunk", "end")).HasField("chunk"):
+                    if (received := received + len(chunk := frame.chunk)) > offer.size:
+                        raise SidecarError(f"snapshot data exceeds the offered size of {offer.size} bytes")
+                    yield chunk
+            if received < offer.size:
+                raise SidecarError(f"snapshot data ended after {received} of {offer.size} bytes")
             session.check_suspension()
+            complete = True
 
         error = ""
         try:
             async with self._dialer.connect() as connection:
                 request = pb.FetchSnapshot(session=session.id, id=offer.id)
                 await connection.write(encode(pb.FromNode(fetch_snapshot=request)))
-                snapshot = Snapshot(_from_proto(offer.message), offer.inline, offer.size, chunks(connection))
+                snapshot = Snapshot(message, offer.inline, offer.size, chunks(connection))
                 try:
                     await self._handler.on_snapshot(snapshot)
+                    async for _ in snapshot.chunks:  # Success must follow the end of the data.
+                        pass
+                    if not complete:
+                        raise SidecarError("the snapshot data is incomplete")
                 except Exception as rejection:
                     error = f"{type(rejection).__name__}: {rejection}"
-                async for _ in snapshot.chunks:  # The result must follow the data.
-                    pass
+                    self._warn("snapshot", f"failed to receive a snapshot from {message.member:x}: {error}")
                 await connection.write(encode(pb.FromNode(result=pb.Result(error=error))))
+                if error:  # Closing a socket with unread input could lose the result.
+                    await connection.discard_input()
         except SidecarError as failure:
-            error = error or str(failure)
-        if error:
-            self._warn("snapshot", f"failed to receive a snapshot from {offer.message.member:x}: {error}")
+            if not error:
+                self._warn("snapshot", f"failed to receive a snapshot from {message.member:x}: {failure}")
 
     def _report(self, loss: Loss) -> None:
         if loss.detail:
@@ -391,6 +432,8 @@ class Client:
             self._handler.on_loss(loss)
 
     def _warn(self, kind: str, text: str) -> None:
+        if kind not in self._log_limits and len(self._log_limits) >= MAX_LOG_KINDS:
+            kind = ""
         due, suppressed = self._log_limits.get(kind, (0, 0))
         if time.monotonic() < due:
             self._log_limits[kind] = due, suppressed + 1
@@ -410,6 +453,8 @@ def _to_proto(message: Message) -> pb.RaftMessage:
 
 
 def _from_proto(message: pb.RaftMessage) -> Message:
+    if not message.member:
+        raise SidecarError("the sidecar sent a message without a sender")
     return Message(message.member, message.raftpb, message.group)
 
 

@@ -13,6 +13,9 @@ from ._types import RemovedError, SidecarError, WrongMemberError
 
 # Small, because a heartbeat cannot overtake data in a socket buffer.
 SOCKET_BUFFER_BYTES = 128 << 10
+# The size limit of a frame. On a session, the sidecar's limit for messages is added; see rule 11 of the protocol.
+BASE_FRAME_BYTES = 2 << 20
+SILENCE_STEPS = 4
 GOODBYE_ERRORS = {pb.Goodbye.REASON_WRONG_MEMBER: WrongMemberError, pb.Goodbye.REASON_REMOVED: RemovedError}
 
 
@@ -40,15 +43,20 @@ class Connection:
     def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self._reader, self._writer = reader, writer
         self._buffer = bytearray()
+        self.max_frame_bytes = BASE_FRAME_BYTES
 
     async def read(self, silence_seconds: float | None = None) -> pb.ToNode:
         with _as_sidecar_error():
             size = 0
-            for shift in range(0, 35, 7):
+            for shift in range(0, 70, 7):
                 byte, = await self._read_bytes(1, silence_seconds)
                 size |= (byte & 0x7F) << shift
                 if byte < 0x80:
                     break
+            else:
+                raise SidecarError("invalid frame length")
+            if size > self.max_frame_bytes:
+                raise SidecarError(f"frame of {size} bytes exceeds the limit of {self.max_frame_bytes} bytes")
             frame = pb.ToNode.FromString(await self._read_bytes(size, silence_seconds))
         if frame.HasField("goodbye"):
             raise GOODBYE_ERRORS.get(frame.goodbye.reason, SidecarError)(frame.goodbye.detail)
@@ -56,17 +64,26 @@ class Connection:
 
     async def _read_bytes(self, size: int, silence_seconds: float | None) -> bytes:
         while len(self._buffer) < size:
-            try:
-                async with asyncio.timeout(silence_seconds):
-                    data = await self._reader.read(SOCKET_BUFFER_BYTES)
-            except TimeoutError:
-                raise SidecarError("timed out reading from the sidecar") from None
-            if not data:
-                raise SidecarError("connection closed by the sidecar")
+            if not (data := await self._receive(silence_seconds)):
+                raise SidecarError("the sidecar closed the connection")
             self._buffer += data
         data = bytes(self._buffer[:size])
         del self._buffer[:size]
         return data
+
+    async def _receive(self, silence_seconds: float | None) -> bytes:
+        # Wait in steps. A single timeout could expire while this process is stalled, although input has arrived.
+        for _ in range(SILENCE_STEPS):
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(silence_seconds and silence_seconds / SILENCE_STEPS):
+                    return await self._reader.read(SOCKET_BUFFER_BYTES)
+        raise SidecarError(f"the sidecar was silent for {silence_seconds} s")
+
+    async def discard_input(self) -> None:
+        """Waits until the sidecar closes the connection."""
+        with _as_sidecar_error():
+            while await self._receive(None):
+                pass
 
     async def expect(self, *kinds: str) -> pb.ToNode:
         """Returns the next frame of one of these kinds, skipping unknown frames."""

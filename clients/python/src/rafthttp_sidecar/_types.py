@@ -3,6 +3,8 @@ import enum
 from collections.abc import AsyncIterator
 from dataclasses import dataclass
 
+from ._system import max_in_memory_bytes
+
 
 class SidecarError(Exception):
     """An operation failed: the sidecar rejected it, the session ended, or the client has stopped."""
@@ -52,7 +54,7 @@ class Loss:
 
 @dataclass(frozen=True)
 class Snapshot:
-    """A received snapshot. Reading its data raises SidecarError if the transfer fails."""
+    """A received snapshot. Reading its data raises SidecarError if the transfer fails or has another size."""
 
     message: Message  # The MsgSnap.
     inline: bool  # Whether the data must be put back into the message's snapshot.data.
@@ -60,10 +62,18 @@ class Snapshot:
     chunks: AsyncIterator[bytes]
 
     async def read(self) -> bytearray:
-        """Reads the remaining chunks into memory."""
+        """Reads the remaining chunks into memory. The limit is half of the memory that the process may use, according
+        to its container, `ulimit -v` and the machine; on systems other than Linux, 2 GiB."""
+        remedy = "stream it from Snapshot.chunks"
+        if self.size > (limit := max_in_memory_bytes()):
+            raise SidecarError(f"snapshot data of {self.size} bytes exceeds the in-memory limit of {limit} bytes; "
+                               f"{remedy}")
         data = bytearray()
-        async for chunk in self.chunks:
-            data += chunk
+        try:
+            async for chunk in self.chunks:
+                data += chunk
+        except MemoryError:
+            raise SidecarError(f"snapshot data of {self.size} bytes cannot be allocated; {remedy}") from None
         return data
 
 
