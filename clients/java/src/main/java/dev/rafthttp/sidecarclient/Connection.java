@@ -41,6 +41,9 @@ final class Connection {
     /** Also limits each system call, for which the JDK allocates and retains a direct buffer of that size. */
     private static final int BUFFER_BYTES = 64 << 10;
 
+    /** The size limit of a frame, to which a session adds the limit for messages; see rule 11 of the protocol. */
+    private static final int BASE_FRAME_BYTES = 2 << 20;
+
     private static final int MAX_RESPONSE_BYTES = 8 << 10;
     private static final Pattern CONTENT_LENGTH = Pattern.compile("(?im)^content-length: *(\\d{1,3})$");
 
@@ -49,6 +52,7 @@ final class Connection {
     private final CodedOutputStream out = CodedOutputStream.newInstance(new Output(), BUFFER_BYTES);
     private volatile @Nullable SocketChannel channel;
     private volatile @Nullable SSLSocket tls;
+    private volatile long maxFrameBytes = BASE_FRAME_BYTES;
     private volatile boolean isClosed;
     private volatile boolean isReading;
     private volatile long readStartNanos;
@@ -142,17 +146,43 @@ final class Connection {
         }
     }
 
+    void allowMessages(long maxMessageBytes) {
+        maxFrameBytes = BASE_FRAME_BYTES + maxMessageBytes;
+    }
+
     /** Reads the next frame, whose {@code bytes} fields share one array. */
     ToNode read() throws IOException {
-        int size = CodedInputStream.readRawVarint32(in.read(), in);
-        if (size < 0) {
-            throw new ProtocolException("invalid frame length " + size);
+        long size = readLength();
+        if (Long.compareUnsigned(size, maxFrameBytes) > 0) {
+            throw new ProtocolException("frame of " + Long.toUnsignedString(size) + " bytes exceeds the limit of "
+                    + maxFrameBytes + " bytes");
         }
-        byte[] bytes = new byte[size];
-        in.readNBytes(bytes, 0, size);
+        byte[] bytes = new byte[(int) size];
+        in.readNBytes(bytes, 0, bytes.length);
         CodedInputStream frame = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
         frame.enableAliasing(true);
         return ToNode.parseFrom(frame);
+    }
+
+    /** Reads a varint. Protobuf's own method for streams discards the bits above 32. */
+    private long readLength() throws IOException {
+        long length = 0;
+        for (int shift = 0; shift < Long.SIZE; shift += 7) {
+            long next = in.read();
+            if (shift == Long.SIZE - 1 && next > 1) {
+                break;
+            }
+            length |= (next & 0x7f) << shift;
+            if (next < 0x80) {
+                return length;
+            }
+        }
+        throw new ProtocolException("invalid frame length");
+    }
+
+    /** Discards input until the connection ends, and then throws. */
+    void discardInput() throws IOException {
+        in.transferTo(OutputStream.nullOutputStream());
     }
 
     /** Returns how long the current read has waited for a byte, or 0 if no thread is reading. */

@@ -2,6 +2,7 @@ package dev.rafthttp.sidecarclient;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
@@ -50,6 +51,9 @@ final class Session {
     /** The limit for silence and for a suspension of this process. The sidecar uses the same. */
     private static final int TIMEOUT_SECONDS = 4;
 
+    /** No sidecar has a higher size limit. */
+    private static final long MAX_MESSAGE_BYTES = 512 << 20;
+
     private static final FromNode PING =
             FromNode.newBuilder().setPing(Ping.getDefaultInstance()).build();
 
@@ -67,7 +71,11 @@ final class Session {
     private volatile CompletableFuture<?> lastMembershipResult = CompletableFuture.completedFuture(null);
     private volatile Welcome welcome = Welcome.getDefaultInstance();
     private volatile long lastTickNanos;
+    private volatile boolean isOpen;
     private volatile boolean isClosing;
+
+    /** Accessed only by the timer. */
+    private int silentTicks;
 
     /** The state that all sessions of a client share. The timer never runs the application's code. */
     record Context(
@@ -103,11 +111,13 @@ final class Session {
         } finally {
             deadline.cancel(false);
         }
+        connection.allowMessages(maxMessageBytes());
         long now = context.clock.getAsLong();
         if (!isLive(now)) {
             return;
         }
         lastTickNanos = now;
+        isOpen = true;
         Future<?> ticks = context.timer.scheduleWithFixedDelay(this::tick, 1, 1, SECONDS);
         var unused = ended.thenRun(() -> ticks.cancel(false));
         context.threads.execute(() -> run(this::write));
@@ -118,6 +128,9 @@ final class Session {
     void run(Task task) {
         try {
             task.run();
+        } catch (IOException e) {
+            checkSuspension();
+            end(e);
         } catch (Exception e) {
             end(e);
         } catch (Error e) {
@@ -128,6 +141,15 @@ final class Session {
 
     Welcome welcome() {
         return welcome;
+    }
+
+    long maxMessageBytes() {
+        return atMost(welcome.getMaxMessageBytes(), MAX_MESSAGE_BYTES);
+    }
+
+    /** Limits a {@code uint64}, which Java may see as negative. */
+    static long atMost(long unsigned, long limit) {
+        return Long.compareUnsigned(unsigned, limit) < 0 ? unsigned : limit;
     }
 
     /** Queues a message, or reports it as lost. */
@@ -198,7 +220,9 @@ final class Session {
             return;
         }
         lastTickNanos = now;
-        if (connection.silentNanos() >= SECONDS.toNanos(TIMEOUT_SECONDS)) {
+        // Count ticks. After a stall of this process, a read may seem to have waited although input has arrived.
+        silentTicks = connection.silentNanos() >= SECONDS.toNanos(1) ? silentTicks + 1 : 0;
+        if (silentTicks >= TIMEOUT_SECONDS) {
             end(new SocketTimeoutException("no data from the sidecar for " + TIMEOUT_SECONDS + " s"));
         }
         outbox.offer(() -> PING, 0, true);
@@ -209,20 +233,28 @@ final class Session {
         return isLive(context.clock.getAsLong()) && !isClosing;
     }
 
+    /** Ends the session if the process was suspended. Call it on an I/O error, which is then only a consequence. */
+    void checkSuspension() {
+        if (isOpen) {
+            isLive(context.clock.getAsLong());
+        }
+    }
+
     private boolean isLive(long now) {
         long stalledNanos = now - lastTickNanos;
         if (stalledNanos >= SECONDS.toNanos(TIMEOUT_SECONDS)) {
-            end(new IOException("this process was suspended for " + stalledNanos / 1_000_000 + " ms"));
+            end(new IOException("this process was suspended or stalled for " + stalledNanos / 1_000_000 + " ms"));
         }
         return !hasEnded();
     }
 
     /** Dispatches the sidecar's frames until the session ends. */
     void read(Snapshots snapshots) throws IOException {
+        boolean isDraining = false;
         while (!hasEnded()) {
             ToNode frame = connection.read();
             switch (frame.getFrameCase()) {
-                case MESSAGE -> receive(decode(frame.getMessage()));
+                case MESSAGE -> receive(frame.getMessage());
                 case SNAPSHOT_OFFER -> snapshots.fetch(this, frame.getSnapshotOffer());
                 case LOSS -> {
                     var loss = frame.getLoss();
@@ -231,15 +263,18 @@ final class Session {
                 }
                 case MEMBERSHIP_RESULT -> {
                     CompletableFuture<Result> expected = membershipResults.poll();
-                    if (expected == null) {
-                        throw new ProtocolException("the sidecar sent a membership_result without a membership");
+                    if (expected != null) {
+                        expected.complete(frame.getMembershipResult());
                     }
-                    expected.complete(frame.getMembershipResult());
                 }
                 case DRAINING -> {
-                    Duration grace = Duration.ofMillis(frame.getDraining().getGraceMillis());
-                    Reports.LOG.info("the sidecar is shutting down within {} ms", grace.toMillis());
-                    context.reports.toListener(listener -> listener.onDraining(grace));
+                    if (!isDraining) {
+                        isDraining = true;
+                        Duration grace =
+                                Duration.ofMillis(atMost(frame.getDraining().getGraceMillis(), Integer.MAX_VALUE));
+                        Reports.LOG.info("the sidecar is shutting down within {} ms", grace.toMillis());
+                        context.reports.toListener(listener -> listener.onDraining(grace));
+                    }
                 }
                 case GOODBYE -> throw goodbye(frame.getGoodbye());
                 default -> {}
@@ -269,9 +304,18 @@ final class Session {
         };
     }
 
-    private void receive(Envelope envelope) {
+    private void receive(RaftMessage frame) throws IOException {
+        Envelope envelope;
+        try {
+            envelope = decode(frame);
+        } catch (InvalidProtocolBufferException e) {
+            context.deliveryLog.warn("dropped a message from member {}: {}", sender(frame), Failures.brief(e));
+            return;
+        }
         Message message = envelope.message();
-        if (envelope.group() != Envelope.NO_GROUP || message.getType() != MessageType.MsgProp) {
+        if (message.getType() == MessageType.MsgSnap) {
+            context.deliveryLog.warn("dropped a MsgSnap from member {}: it arrived without its data", envelope.peer());
+        } else if (envelope.group() != Envelope.NO_GROUP || message.getType() != MessageType.MsgProp) {
             deliver(envelope);
         } else if (!proposals.offer(envelope, MessageQueues.weight(message), false) && !hasEnded()) {
             context.deliveryLog.warn("dropped a proposal from member {}: the proposal queue is full", envelope.peer());
@@ -367,6 +411,13 @@ final class Session {
     }
 
     static Envelope decode(RaftMessage frame) throws IOException {
-        return new Envelope(new MemberId(frame.getMember()), frame.getGroup(), Message.parseFrom(frame.getRaftpb()));
+        return new Envelope(sender(frame), frame.getGroup(), Message.parseFrom(frame.getRaftpb()));
+    }
+
+    static MemberId sender(RaftMessage frame) throws ProtocolException {
+        if (frame.getMember() == 0) {
+            throw new ProtocolException("the sidecar sent a message without a sender");
+        }
+        return new MemberId(frame.getMember());
     }
 }

@@ -137,6 +137,7 @@ public final class SidecarClient implements AutoCloseable {
         Duration backoff = MIN_BACKOFF;
         String lastProblem = "";
         for (Session session = nextSession(); session != null; session = nextSession()) {
+            long start = System.nanoTime();
             boolean hasConnected = run(session);
             Exception cause = session.endCause();
             String problem = Failures.brief(cause);
@@ -148,14 +149,18 @@ public final class SidecarClient implements AutoCloseable {
                 LOG.warn("cannot connect to the sidecar at {}: {}; retrying", url(), problem);
             }
             lastProblem = hasConnected ? "" : problem;
-            backoff = hasConnected ? MIN_BACKOFF : backoff.multipliedBy(2);
-            backoff = backoff.compareTo(MAX_BACKOFF) < 0 ? backoff : MAX_BACKOFF;
+            // A short session does not reset the delay, because two nodes may be replacing each other's sessions.
+            if (hasConnected && System.nanoTime() - start > MAX_BACKOFF.toNanos()) {
+                backoff = MIN_BACKOFF;
+            }
             try {
                 await(() -> false, backoff);
             } catch (InterruptedException e) {
                 // A callback interrupted this thread, which closed the channel. The next session is unaffected.
                 LOG.debug("the session thread was interrupted", e);
             }
+            backoff = backoff.multipliedBy(2);
+            backoff = backoff.compareTo(MAX_BACKOFF) < 0 ? backoff : MAX_BACKOFF;
         }
     }
 
@@ -309,7 +314,7 @@ public final class SidecarClient implements AutoCloseable {
         Session session = connected;
         return session == null || session.hasEnded()
                 ? OptionalLong.empty()
-                : OptionalLong.of(session.welcome().getMaxMessageBytes());
+                : OptionalLong.of(session.maxMessageBytes());
     }
 
     /**
@@ -380,7 +385,7 @@ public final class SidecarClient implements AutoCloseable {
         private Endpoint.@Nullable Credential<SSLContext> tls;
         private @Nullable SnapshotHandler snapshotHandler;
         private SidecarListener listener = new SidecarListener() {};
-        private LongSupplier clock = System::nanoTime;
+        private LongSupplier clock = new BootClock();
 
         private Builder(URI address, MemberId member, ClusterId cluster, RaftCallback callback) {
             this.address = address;

@@ -25,6 +25,7 @@ import dev.rafthttp.session.ToNode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.ProtocolException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,6 +35,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -51,12 +53,16 @@ final class Snapshots {
     /** Further snapshots to a member wait, without a thread; see rule 8 of the session protocol. */
     private static final int MAX_TRANSFERS_PER_MEMBER = 32;
 
+    /** Further offers are ignored. A sidecar has at most 256 on offer, and one more for each of 256 peers. */
+    private static final int MAX_FETCHES = 512;
+
     /** The limit for data that is put into a message. Protobuf cannot represent 2 GiB. */
     private static final long MAX_IN_MEMORY_BYTES =
             Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 2);
 
     private final RateLimitedLogger sendLog = new RateLimitedLogger(SidecarClient.class);
     private final RateLimitedLogger fetchLog = new RateLimitedLogger(SidecarClient.class);
+    private final Semaphore fetches = new Semaphore(MAX_FETCHES);
     private final Session.Context context;
     private final @Nullable SnapshotHandler handler;
 
@@ -118,7 +124,7 @@ final class Snapshots {
                         : ToNode.getDefaultInstance();
                 if (!response.hasResult()) {
                     // A second thread writes the data, because a failure may be reported before its end.
-                    start(transfer, () -> upload(data, connection, transfer));
+                    start(session, transfer, () -> upload(data, connection, transfer));
                     response = session.read(connection, WAITING, RESULT);
                 }
                 if (response.hasWaiting()) {
@@ -128,7 +134,7 @@ final class Snapshots {
                 String error = response.getResult().getError();
                 Session.complete(transfer, error.isEmpty() ? null : new IOException(error));
             };
-            unused = turn.thenRun(() -> start(transfer, exchange));
+            unused = turn.thenRun(() -> start(session, transfer, exchange));
         }
         return result;
     }
@@ -166,51 +172,61 @@ final class Snapshots {
 
     /** Fetches an offered snapshot in the background, and passes it to Raft. */
     void fetch(Session session, SnapshotOffer offer) throws IOException {
-        Envelope snapshot = Session.decode(offer.getMessage());
+        MemberId sender = Session.sender(offer.getMessage());
+        if (!fetches.tryAcquire()) {
+            fetchLog.warn("ignored a snapshot from member {}: {} are being received", sender, MAX_FETCHES);
+            return;
+        }
         Connection connection = new Connection(context.endpoint());
         CompletableFuture<Void> transfer = session.newOperation();
         var unused = transfer.whenComplete((done, failure) -> {
             connection.close();
+            fetches.release();
             if (failure != null) {
-                fetchLog.warn(
-                        "failed to receive a snapshot from member {}: {}", snapshot.peer(), Failures.brief(failure));
+                fetchLog.warn("failed to receive a snapshot from member {}: {}", sender, Failures.brief(failure));
             }
         });
-        start(transfer, () -> {
+        start(session, transfer, () -> {
             connection.open();
             connection.writeAndFlush(FromNode.newBuilder()
                     .setFetchSnapshot(FetchSnapshot.newBuilder()
                             .setSession(session.welcome().getSession())
                             .setId(offer.getId())));
-            Chunks data = new Chunks(session, connection);
+            Chunks data = new Chunks(session, connection, Session.atMost(offer.getSize(), Long.MAX_VALUE));
             Exception rejection = null;
             try {
-                session.await(receive(session, snapshot, offer, data));
+                session.await(receive(session, offer, data));
             } catch (Exception e) {
+                session.checkSuspension();
                 rejection = e;
             }
-            // The result must follow the end of the data.
-            data.transferTo(OutputStream.nullOutputStream());
             String error = rejection == null ? "" : Failures.brief(Failures.cause(rejection));
             connection.writeAndFlush(
                     FromNode.newBuilder().setResult(Result.newBuilder().setError(error)));
-            Session.complete(transfer, rejection);
+            try {
+                if (rejection != null) {
+                    // Let the sidecar close first. Closing a socket with unread input could lose the result.
+                    connection.discardInput();
+                }
+            } finally {
+                Session.complete(transfer, rejection);
+            }
         });
     }
 
-    private CompletionStage<Void> receive(Session session, Envelope snapshot, SnapshotOffer offer, Chunks data)
-            throws Exception {
+    private CompletionStage<Void> receive(Session session, SnapshotOffer offer, Chunks data) throws Exception {
+        Envelope snapshot = Session.decode(offer.getMessage());
         Envelope received;
         if (handler != null && !offer.getInline()) {
-            received = handler.receive(snapshot, data, offer.getSize());
-        } else if (offer.getSize() == 0) {
+            received = handler.receive(snapshot, data, data.size);
+        } else if (data.size == 0) {
             received = snapshot;
         } else if (!snapshot.message().getSnapshot().getData().isEmpty()) {
             throw new IOException("the snapshot has separate data as well as snapshot.data; set a SnapshotHandler");
-        } else if (offer.getSize() > MAX_IN_MEMORY_BYTES) {
-            throw new IOException("snapshot data of " + offer.getSize() + " bytes exceeds the in-memory limit of "
+        } else if (data.size > MAX_IN_MEMORY_BYTES) {
+            throw new IOException("snapshot data of " + data.size + " bytes exceeds the in-memory limit of "
                     + MAX_IN_MEMORY_BYTES
-                    + " bytes; increase the node's heap, or send it separately to a SnapshotHandler");
+                    + " bytes; increase the node's heap, or send it with sendSnapshot to a SnapshotHandler");
         } else {
             received = withData(snapshot, data.readAll());
         }
@@ -233,7 +249,7 @@ final class Snapshots {
         return new Envelope(snapshot.peer(), snapshot.group(), message.build());
     }
 
-    private void start(CompletableFuture<Void> transfer, Session.Task task) {
+    private void start(Session session, CompletableFuture<Void> transfer, Session.Task task) {
         if (transfer.isDone()) {
             return;
         }
@@ -241,34 +257,58 @@ final class Snapshots {
             try {
                 task.run();
             } catch (Exception | Error e) {
+                session.checkSuspension();
                 transfer.completeExceptionally(Failures.cause(e));
             }
         });
     }
 
-    /** The data of a fetched snapshot. Only the sidecar's End frame ends the stream. */
+    /** The data of a fetched snapshot. Only the sidecar's End frame after the offered size ends the stream. */
     private static final class Chunks extends Connection.BulkInputStream {
         private final Session session;
         private final Connection connection;
+        private final long size;
+        private long received;
         private InputStream chunk = InputStream.nullInputStream();
         private boolean isAtEnd;
 
-        Chunks(Session session, Connection connection) {
+        /** Repeated by later reads, in case a handler ignores it. */
+        private @Nullable IOException failure;
+
+        Chunks(Session session, Connection connection, long size) {
             this.session = session;
             this.connection = connection;
+            this.size = size;
         }
 
         private ByteString next() throws IOException {
-            ToNode frame = session.read(connection, CHUNK, END);
-            isAtEnd = frame.hasEnd();
-            return frame.getChunk();
+            if (failure != null) {
+                throw failure;
+            }
+            try {
+                ToNode frame = session.read(connection, CHUNK, END);
+                received += frame.getChunk().size();
+                if (received > size) {
+                    throw new ProtocolException("snapshot data exceeds the offered size of " + size + " bytes");
+                } else if (frame.hasEnd() && received < size) {
+                    throw new ProtocolException("snapshot data ended after " + received + " of " + size + " bytes");
+                }
+                isAtEnd = frame.hasEnd();
+                return frame.getChunk();
+            } catch (IOException e) {
+                failure = e;
+                throw e;
+            }
         }
 
         /** Returns all data, without copying the chunks. */
         ByteString readAll() throws IOException {
             List<ByteString> chunks = new ArrayList<>();
             while (!isAtEnd) {
-                chunks.add(next());
+                ByteString next = next();
+                if (!next.isEmpty()) {
+                    chunks.add(next);
+                }
             }
             return ByteString.copyFrom(chunks);
         }

@@ -7,6 +7,7 @@ import static dev.rafthttp.raftpb.MessageType.MsgSnap;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
@@ -29,9 +30,9 @@ import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.session.Member;
 import dev.rafthttp.session.Membership;
 import dev.rafthttp.session.Ping;
+import dev.rafthttp.session.RaftMessage;
 import dev.rafthttp.session.Ready;
 import dev.rafthttp.session.Result;
-import dev.rafthttp.session.SnapshotOffer;
 import dev.rafthttp.session.ToNode;
 import dev.rafthttp.session.Waiting;
 import dev.rafthttp.session.Welcome;
@@ -46,6 +47,9 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
@@ -54,11 +58,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the rules of docs/reference/session.md against a scripted sidecar. */
@@ -188,7 +195,7 @@ class SidecarClientTest {
     }
 
     @Test
-    void shouldContinueDeliveryWhenProposalBlocksCallbackThrowsOrFrameIsUnknown() throws Exception {
+    void shouldContinueDeliveryWhenProposalBlocksCallbackThrowsOrMessageIsInvalid() throws Exception {
         raft.backpressure().holdWhen(message -> message.getType() == MsgProp);
         raft.onProcess(message -> {
             if (message.getIndex() == 2) {
@@ -200,7 +207,9 @@ class SidecarClientTest {
         sidecar.deliver(message(MsgProp, 1));
         await().until(() -> raft.backpressure().held() == 1);
         sidecar.deliver(message(MsgApp, 2));
-        sidecar.write(ToNode.newBuilder());
+        sidecar.write(ToNode.newBuilder()
+                .setMessage(RaftMessage.newBuilder().setMember(1).setRaftpb(ByteString.copyFromUtf8("garbage"))));
+        sidecar.deliver(message(MsgSnap, 4));
         sidecar.deliver(message(MsgApp, 3));
 
         await().until(() -> raft.processed().equals(List.of(message(MsgApp, 3))));
@@ -248,6 +257,17 @@ class SidecarClientTest {
         await().until(() -> !disconnects.isEmpty());
         assertThat(disconnects.get(0)).hasMessageContaining("suspended");
         assertThat(raft.processed()).containsExactly(message(MsgApp, 1));
+    }
+
+    @Test
+    void shouldNotBlameSidecarWhenProcessWasSuspended() throws Exception {
+        Wire sidecar = connect();
+
+        clock.addAndGet(SECONDS.toNanos(4));
+        sidecar.write(goodbye(Goodbye.Reason.REASON_TIMEOUT));
+
+        await().until(() -> !disconnects.isEmpty());
+        assertThat(disconnects.get(0)).hasMessageContaining("suspended");
     }
 
     @Test
@@ -387,21 +407,66 @@ class SidecarClientTest {
         assertThat(data.available()).isOne();
     }
 
-    @Test
-    void shouldNotDeliverSnapshotWhenDataIsTruncated() throws Exception {
-        connect()
-                .write(ToNode.newBuilder()
-                        .setSnapshotOffer(SnapshotOffer.newBuilder()
-                                .setMessage(Session.encode(Envelope.of(message(MsgSnap, 1))))
-                                .setInline(true)
-                                .setSize(8)));
-        Wire fetch = new Wire();
+    /** Runs the cases that all clients share. Their file describes the steps. */
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("sharedCases")
+    void shouldSurviveFaultySidecar(String name, List<String> steps) throws Exception {
+        BlockingQueue<String> events = new LinkedBlockingQueue<>();
+        client = builder(envelope -> {
+                    Message message = envelope.message();
+                    events.add(
+                            message.getType() == MsgSnap
+                                    ? "snapshot of "
+                                            + message.getSnapshot().getData().size()
+                                    : "message from " + envelope.peer());
+                    return RaftCallback.ACCEPTED;
+                })
+                .build();
+        long start = System.nanoTime();
+        client.start();
+        Deque<Wire> wires = new ArrayDeque<>();
+        for (String line : steps) {
+            String[] words = line.split(" ", 2);
+            String argument = words.length == 2 ? words[1] : "";
+            switch (words[0]) {
+                case "accept" -> wires.add(new Wire());
+                case "respond" -> wires.add(new Wire(argument.replace("|", "\r\n")));
+                case "send" -> wires.getLast().write(HexFormat.of().parseHex(argument.replace(" ", "")));
+                case "shutdown" -> (argument.isEmpty() ? List.of(wires.getLast()) : wires).forEach(Wire::shutdown);
+                case "dropped" ->
+                    assertThatIOException()
+                            .isThrownBy(() ->
+                                    wires.getLast().write("x".repeat(32 << 20).getBytes(UTF_8)));
+                case "delivered" ->
+                    assertThat(events.poll(TIMEOUT.toSeconds(), SECONDS)).isEqualTo(argument);
+                case "accepted" ->
+                    assertThat(wires.getLast().read())
+                            .isEqualTo(FromNode.newBuilder()
+                                    .setResult(Result.getDefaultInstance())
+                                    .build());
+                case "rejected" ->
+                    assertThat(wires.getLast().read().getResult().getError()).contains(argument);
+                case "elapsed" ->
+                    assertThat((System.nanoTime() - start) / 1_000_000)
+                            .isGreaterThanOrEqualTo(Long.parseLong(argument));
+                default -> throw new IllegalArgumentException("unknown step " + line);
+            }
+        }
+    }
 
-        fetch.write(ToNode.newBuilder().setChunk(ByteString.copyFromUtf8("half")));
-        fetch.socket.shutdownOutput();
-
-        assertThat(fetch.in.read()).as("end of stream").isEqualTo(-1);
-        assertThat(raft.processed()).isEmpty();
+    static Stream<Arguments> sharedCases() throws IOException {
+        String[] parts = Files.readString(Path.of("../protocol/faulty-sidecar.txt"))
+                .replaceAll("(?m)^#.*\n", "")
+                .split("\n\n", 2);
+        String text = parts[1].replace("STREAMING_CALL", "SnapshotHandler");
+        for (String[] name : parts[0].lines().map(line -> line.split(" ", 2)).toList()) {
+            text = text.replace(name[0], name[1]);
+        }
+        int last = text.lastIndexOf("\n\n");
+        String recovery = "\nshutdown all\n" + text.substring(last).strip();
+        return Stream.of(text.substring(0, last).split("\n\n"))
+                .map(paragraph -> (paragraph + recovery).lines().toList())
+                .map(lines -> Arguments.of(lines.get(0), lines.subList(1, lines.size())));
     }
 
     @ParameterizedTest
@@ -452,9 +517,14 @@ class SidecarClientTest {
         private final Socket socket;
         private final InputStream in;
         private final StringBuilder request = new StringBuilder();
-        private final FromNode first;
+        private FromNode first = FromNode.getDefaultInstance();
 
         Wire() throws Exception {
+            this("HTTP/1.1 101 Switching Protocols\r\n\r\n");
+            first = FromNode.parseDelimitedFrom(in);
+        }
+
+        Wire(String response) throws Exception {
             socket = Objects.requireNonNull(sockets.poll(TIMEOUT.toSeconds(), SECONDS), "no connection");
             socket.setSoTimeout((int) TIMEOUT.toMillis());
             socket.setReceiveBufferSize(128 << 10);
@@ -462,8 +532,15 @@ class SidecarClientTest {
             while (request.indexOf("\r\n\r\n") < 0) {
                 request.append((char) in.readNBytes(1)[0]);
             }
-            socket.getOutputStream().write("HTTP/1.1 101 Switching Protocols\r\n\r\n".getBytes(UTF_8));
-            first = FromNode.parseDelimitedFrom(in);
+            write(response.getBytes(UTF_8));
+        }
+
+        void shutdown() {
+            try {
+                socket.shutdownOutput();
+            } catch (IOException e) {
+                // It was shut down before, or the client has reset the connection.
+            }
         }
 
         Wire ready() throws IOException {
@@ -475,6 +552,10 @@ class SidecarClientTest {
             write(ToNode.newBuilder()
                     .setWelcome(Welcome.newBuilder().setSession(1).setReportsProgress(true)));
             return this;
+        }
+
+        void write(byte[] bytes) throws IOException {
+            socket.getOutputStream().write(bytes);
         }
 
         void write(ToNode.Builder frame) throws IOException {
