@@ -20,13 +20,16 @@ def send(message):
     session.recipients.add(message.to)
     session.writable.set()
 
+def uptime():  # Unlike time.monotonic, CLOCK_BOOTTIME advances while the machine sleeps.
+    return time.clock_gettime(time.CLOCK_BOOTTIME) if sys.platform == "linux" else time.monotonic()
+
 def varint(n):
     return bytes([n]) if n < 128 else bytes([n & 127 | 128]) + varint(n >> 7)
 
 class Session:
     def __init__(self):
         self.urgent, self.bulk, self.recipients = [FromNode(hello={"member": member, "cluster": 1})], [], set()
-        self.writable, self.pinged = asyncio.Event(), time.monotonic()
+        self.writable, self.pinged = asyncio.Event(), uptime()
 
     async def run(self):
         self.reader, self.writer = await asyncio.open_connection("127.0.0.1", port)
@@ -45,13 +48,13 @@ class Session:
             self.writer.transport.abort()
 
     def check_suspension(self):
-        if time.monotonic() - self.pinged > 4:
+        if uptime() - self.pinged > 4:
             raise ConnectionError("the process was suspended")
 
     async def ping(self):
         while True:
             self.check_suspension()
-            self.pinged = time.monotonic()
+            self.pinged = uptime()
             self.urgent.append(FromNode(ping={}))
             self.writable.set()
             await asyncio.sleep(1)
