@@ -150,10 +150,14 @@ class JavaClientIT {
                 .setFrom(A.value())
                 .setTo(B.value())
                 .build();
+        URI nodeB = FreeUrls.next();
         CompletableFuture<Void> change;
         try (ChildProcess sidecar = sidecar(A, node);
-                SidecarClient a = started(client(node, A, raftA))) {
-            assertThat(a.awaitConnected(TIMEOUT)).isTrue();
+                ChildProcess sidecarB = sidecar(B, nodeB);
+                SidecarClient a = started(client(node, A, raftA));
+                SidecarClient b = started(client(nodeB, B, raftB))) {
+            assertThat(b.awaitConnected(TIMEOUT)).as(sidecarB::output).isTrue();
+            awaitDelivery(a); // No data is read for a peer that is down.
             CompletableFuture<Void> sent = a.sendSnapshot(Envelope.of(snapshot), endless, -1);
             await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(() -> endless.position() > 1 << 20);
 
