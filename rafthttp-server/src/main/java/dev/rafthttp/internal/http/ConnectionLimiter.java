@@ -326,10 +326,15 @@ public final class ConnectionLimiter implements Connection.Listener {
     /**
      * Assigns a connection to the member whose certificate it has, for requests that name no sender. etcd opens one such
      * connection for each lease renewal in flight, so a member may have as many as all unauthenticated clients together.
-     * Further connections keep their current owner, if any.
+     * That applies only while half of the total remains for others. Further connections keep their current owner, if any.
      */
     public void admitCertified(Object member, EndPoint endPoint) {
-        assign(new Certified(member), endPoint, Math.max(limits.perOwner(), limits.unauthenticated()));
+        int extended = owned() < limits.total() / 2 ? limits.unauthenticated() : 0;
+        assign(new Certified(member), endPoint, Math.max(limits.perOwner(), extended));
+    }
+
+    private synchronized int owned() {
+        return all.size() - unauthenticated.size();
     }
 
     /** Implements {@link #admit(Object, ConnectionMetaData)} for this limiter. */

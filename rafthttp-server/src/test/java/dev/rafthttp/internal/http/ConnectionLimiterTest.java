@@ -25,7 +25,7 @@ class ConnectionLimiterTest {
     private static final AccessLimits LIMITS = new AccessLimits(32, 8, Duration.ofSeconds(10), 0);
 
     private final AtomicLong nanos = new AtomicLong();
-    private final ConnectionLimiter limiter = new ConnectionLimiter(ConnectionLimiter.Limits.of(LIMITS, 0), nanos::get);
+    private ConnectionLimiter limiter = new ConnectionLimiter(ConnectionLimiter.Limits.of(LIMITS, 0), nanos::get);
 
     /** A fake connection from the given address. */
     private final class FakeConnection extends AbstractConnection {
@@ -78,6 +78,17 @@ class ConnectionLimiterTest {
         assertThat(connections).extracting(FakeConnection::isOpen).containsExactly(false, true, true, true, true);
         assertThat(other.isOpen()).isTrue();
         assertThat(limiter.count(Reason.TOO_MANY_FROM_ADDRESS)).isOne();
+    }
+
+    @Test
+    void shouldLeaveRoomForStreamsWhenManyMembersForwardRequests() {
+        limiter =
+                new ConnectionLimiter(new ConnectionLimiter.Limits(32, 8, 8, 2, Duration.ofSeconds(10), 0), nanos::get);
+        for (int i = 0; i < 40; i++) {
+            limiter.admitCertified(new MemberId(1 + i / 8), new FakeConnection("10.0.0.1").getEndPoint());
+        }
+
+        assertThat(new FakeConnection("10.0.0.1").isOpen()).isTrue();
     }
 
     @Test

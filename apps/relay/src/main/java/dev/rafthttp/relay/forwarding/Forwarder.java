@@ -89,7 +89,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
      * @param nextHop supplies the member's current next hop for each request
      * @param isUplink whether the next hop is another relay
      * @param isFromMember tests whether the client is still a member after it has sent a request body
-     * @param maxAnonymous the maximum number of in-flight requests
+     * @param maxInFlight the maximum number of in-flight requests
      * @param threads the shared threads, whose lifecycle the caller manages
      * @param relay this relay's pseudonym in the {@code Via} header
      * @param tls the TLS configuration for the next hop, if any
@@ -101,7 +101,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
             boolean isUplink,
             PeerPaths paths,
             Predicate<Request> isFromMember,
-            int maxAnonymous,
+            int maxInFlight,
             RelayThreads threads,
             String relay,
             Optional<TlsReloader> tls,
@@ -111,7 +111,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
         this.member = member;
         this.paths = paths;
         this.isFromMember = isFromMember;
-        this.inFlight = new InFlightRequests(maxAnonymous);
+        this.inFlight = new InFlightRequests(maxInFlight);
         this.relay = relay;
         http = threads.newHttpClient(ClientTls.transport(tls), CONNECT_TIMEOUT, forwardProxy);
         http.setIdleTimeout((isUplink ? UPLINK_KEEP_ALIVE_TIMEOUT : KEEP_ALIVE_TIMEOUT).toMillis());

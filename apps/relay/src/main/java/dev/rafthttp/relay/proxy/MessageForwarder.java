@@ -189,7 +189,7 @@ final class MessageForwarder implements SnapshotFileCallback {
         }
     }
 
-    /** Forwards a snapshot whose data has been stored completely, until its sender goes. */
+    /** Forwards a snapshot whose data has been stored completely, until its sender disconnects. */
     @Override
     public CompletionStage<Void> processFile(Envelope snapshot, SnapshotSource data, boolean inline) {
         if (!validate(snapshot)) {
