@@ -43,7 +43,7 @@ public record SnapshotProgress(
         TRANSFERRING,
         /** Verifying and syncing the received data. With etcd, this includes the wait for its node. */
         COMPLETING,
-        /** The transfer is over, and the receiving node has not yet accepted or rejected the snapshot. */
+        /** The transfer is complete, and the receiving node has not yet accepted or rejected the snapshot. */
         WAITING;
 
         /** Returns the name used in JSON and metrics. */

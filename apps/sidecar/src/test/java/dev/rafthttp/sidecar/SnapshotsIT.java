@@ -318,7 +318,7 @@ class SnapshotsIT extends SidecarPair {
         NodeSocket transfer = sender().sendSnapshot(SMALL);
         receiver().nextSnapshot();
         assertThat(TestNode.result(transfer)).isEmpty();
-        awaitNoFiles("a");
+        awaitNoFiles("a", "b");
     }
 
     @ParameterizedTest

@@ -25,7 +25,7 @@ public interface SnapshotFileCallback extends RaftCallback {
      * Processes a MsgSnap and its data. May block.
      *
      * @param data a complete, verified file, which is deleted when the stage completes. The actions passed to its
-     *     {@code cancelWith} run if the sender goes, and should fail the stage
+     *     {@code cancelWith} run if the sender disconnects, and should fail the stage
      * @param inline whether the file holds the message's {@code snapshot.data} field
      * @return a stage that completes when Raft accepts the snapshot. Its result is reported to the sender
      */

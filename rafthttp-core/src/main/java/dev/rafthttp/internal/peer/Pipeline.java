@@ -248,6 +248,7 @@ final class Pipeline {
             });
         }
 
+        @SuppressWarnings("ReferenceEquality")
         private void end(Runnable outcome) {
             mailbox.execute(() -> {
                 if (!ended) {

@@ -124,7 +124,7 @@ public final class SnapshotDelivery {
     }
 
     /**
-     * Charges a buffer to the memory budget until the transfer is over. The caller must choose a size that fits in the
+     * Charges a buffer to the memory budget until the transfer is complete. The caller must choose a size that fits in the
      * budget.
      */
     public void chargeBuffer(int size) {
@@ -135,7 +135,7 @@ public final class SnapshotDelivery {
         }
     }
 
-    /** Records that the transfer is over, and that the peer's node holds the snapshot. */
+    /** Records that the transfer is complete, and that the peer's node holds the snapshot. */
     public void waiting() {
         memory.release(bufferBytes.getAndSet(0));
         meter.enter(SnapshotProgress.State.WAITING);

@@ -455,10 +455,13 @@ final class StreamWriter {
 
     /** Limits how long a stream waits for a post, whose connection may have been lost in an outage that has ended. */
     private void abortLatePost(long nowNanos) {
+        if (posts == null || !posts.isPending()) {
+            return;
+        }
         long limit = events.health()
                 .detector()
                 .dialNanos(config.timers().dialTimeout().toNanos());
-        if (posts != null && posts.isPending() && nowNanos - attachedNanos >= limit) {
+        if (nowNanos - attachedNanos >= limit) {
             posts.abort(new PeerUnreachableException(
                     "no response within " + limit / 1_000_000 + " ms after the msgapp stream opened"));
         }

@@ -20,6 +20,7 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Messages;
 import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
@@ -63,7 +64,7 @@ final class InboundUpload {
      */
     private static final long HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** The same while the node holds the snapshot. It is short, because each held request occupies a connection. */
+    /** The maximum delay while the node holds the snapshot. It is short, because each held request occupies a connection. */
     private static final long WAIT_HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private enum Phase {
@@ -191,6 +192,9 @@ final class InboundUpload {
                 responder.accept(request instanceof PartData && result == Status.DONE ? lost() : result);
             } else if (request instanceof PartData data) {
                 responder.accept(onPartData(data));
+            } else if (request instanceof Cancel && isWaiting()) {
+                abandon();
+                responder.accept(Status.DONE);
             } else if (phase != Phase.OPEN) {
                 hold(new HeldRequest(repeat, responder));
             } else if (request instanceof Offer offer) {
@@ -442,7 +446,7 @@ final class InboundUpload {
         return phase == Phase.LOADING || phase == Phase.OPEN;
     }
 
-    /** Ends the upload because its sender has gone. If the node holds the snapshot, withdraws it. */
+    /** Ends the upload because its sender has disconnected. If the node holds the snapshot, withdraws it. */
     void abandon() {
         suspend();
         if (isWaiting()) {

@@ -143,7 +143,7 @@ final class SnapshotUpload implements SnapshotTransfer {
     private @Nullable RaftTransportException lastError;
 
     /**
-     * @param onWaiting called when the transfer is over, unless the outcome is known by then
+     * @param onWaiting called when the transfer is complete, unless the outcome is known by then
      * @param fallback called if the peer does not support uploads. In that case, no data has been read and this
      *     transfer never completes
      */
@@ -185,7 +185,17 @@ final class SnapshotUpload implements SnapshotTransfer {
 
     @Override
     public void end(RaftTransportException cause) {
-        post(() -> fail(cause));
+        post(() -> {
+            boolean isWaiting = state == State.WAITING;
+            fail(cause);
+            if (isWaiting) {
+                // If this request is lost, the receiver ends the wait after its timeout.
+                request(new Cancel(id()), response -> {});
+                environment
+                        .scheduler()
+                        .schedule(Objects.requireNonNull(exchange).abort::cancel, responseTimeoutNanos());
+            }
+        });
     }
 
     @Override
@@ -440,8 +450,8 @@ final class SnapshotUpload implements SnapshotTransfer {
     }
 
     /**
-     * A proxy also responds like this while it has no route to the peer, so only the peer's own response is believed
-     * at once. If a proxy keeps blocking uploads, separate data can still be posted. Inline data has no such fallback,
+     * A proxy also responds like this while it has no route to the peer, so only the peer's own response is trusted
+     * immediately. If a proxy keeps blocking uploads, separate data can still be posted. Inline data has no such fallback,
      * because the proxy cannot tell whether the peer is a sidecar.
      */
     private void onUnsupported(boolean isFromPeer, RaftTransportException cause) {

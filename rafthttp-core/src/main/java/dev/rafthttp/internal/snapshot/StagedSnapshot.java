@@ -101,6 +101,10 @@ public final class StagedSnapshot {
      * action passed to its {@code cancelWith} runs when the snapshot is {@linkplain #abandon abandoned}.
      */
     public SnapshotSource source() throws IOException {
+        return source(() -> {});
+    }
+
+    private SnapshotSource source(Runnable onClose) throws IOException {
         FileChannel data = channel();
         long bytes = data.size();
         return new SnapshotSource() {
@@ -120,11 +124,13 @@ public final class StagedSnapshot {
             }
 
             @Override
-            public void close() {}
+            public void close() {
+                onClose.run();
+            }
         };
     }
 
-    /** Cancels the work of the data's readers, because the snapshot's sender has gone. Does not block. */
+    /** Cancels the work of the data's readers, because the snapshot's sender has disconnected. Does not block. */
     public void abandon() {
         abandoned.complete(null);
     }
@@ -134,7 +140,7 @@ public final class StagedSnapshot {
         try {
             if (inbox.requireNode(recipient, snapshot) instanceof SnapshotFileCallback node) {
                 channel = FileChannel.open(file);
-                return node.processFile(snapshot, source(), inline);
+                return node.processFile(snapshot, source(this::discard), inline);
             }
             return Objects.requireNonNull(
                     receiver.receive(snapshot, file, stored -> process(inbox, recipient, stored)),

@@ -229,7 +229,7 @@ public final class Uploads {
             long silenceNanos = upload.isWaiting() ? 2 * SnapshotUpload.MAX_WAIT_POLL_NANOS : 0;
             if (upload.idleNanos() > timeoutNanos() + silenceNanos) {
                 upload.abandon();
-                // Until the node lets go of the snapshot, it counts toward the sender's limit of recent uploads.
+                // Until the node releases the snapshot, it counts toward the sender's limit of recent uploads.
                 if (!upload.isHeldByNode()) {
                     uploads.remove(upload);
                     byId.remove(upload.id());

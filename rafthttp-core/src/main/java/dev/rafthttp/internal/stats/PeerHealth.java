@@ -106,11 +106,11 @@ public final class PeerHealth {
     }
 
     private void trackAttempts(PeerEvent event) {
-        if (event instanceof PeerEvent.DialFailed dial && !dial.canceled() && meansDown(dial.cause())) {
+        if (event instanceof PeerEvent.DialFailed dial && !dial.canceled()) {
             attemptFailed(dial.cause());
         } else if (event instanceof PeerEvent.PostFailed post) {
             // A snapshot also fails for local reasons, so its sender decides whether the peer was unreachable.
-            if (post.envelope().message().getType() != MessageType.MsgSnap && meansDown(post.cause())) {
+            if (post.envelope().message().getType() != MessageType.MsgSnap) {
                 attemptFailed(post.cause());
             }
         } else if (event instanceof PeerEvent.StreamOpened
@@ -134,9 +134,11 @@ public final class PeerHealth {
                 : RejectionReason.meansUnavailable(response.status());
     }
 
-    /** Records a failed attempt to reach the peer. */
+    /** Records a failed attempt to reach the peer, unless the response shows that the peer is running. */
     public void attemptFailed(Throwable cause) {
-        failedAttempt = new FailedAttempt(clock.nanoTime(), received.getAsLong(), Failures.brief(cause));
+        if (meansDown(cause)) {
+            failedAttempt = new FailedAttempt(clock.nanoTime(), received.getAsLong(), Failures.brief(cause));
+        }
     }
 
     /**

@@ -330,6 +330,20 @@ class SnapshotUploadTest {
     }
 
     @Test
+    void shouldEndReceiversWaitAtOnceWhenCanceled() {
+        receiver.accepted = new CompletableFuture<>();
+        List<Runnable> cancel = new ArrayList<>();
+        var unused = send(1, cancelable(cancel::add));
+        receiver.pass(ofSeconds(1));
+        assertThat(receiver.sender.status().snapshots()).hasSize(1);
+
+        cancel.get(0).run();
+        receiver.pass(ofSeconds(1));
+
+        assertThat(receiver.sender.status().snapshots()).isEmpty();
+    }
+
+    @Test
     void shouldNotOfferSnapshotAgainWhileWaitingForIt() {
         CompletableFuture<Void> accepted = new CompletableFuture<>();
         receiver.accepted = accepted;

@@ -11,7 +11,7 @@ import org.eclipse.jetty.util.Callback;
 
 /**
  * Detects that an HTTP/1 client has closed its connection while the response is idle. Jetty notices a closed connection
- * only on the next write, and until then the server would work for nobody.
+ * only on the next write, and until then the server would keep processing the request.
  *
  * <p>An endpoint allows only one read interest at a time, and Jetty registers its own after the exchange. The watch
  * must therefore be stopped before the exchange completes.

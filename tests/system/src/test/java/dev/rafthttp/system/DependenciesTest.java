@@ -10,6 +10,9 @@ import static dev.rafthttp.system.ShippedModule.CLASSES;
 import static dev.rafthttp.system.ShippedModule.in;
 
 import dev.rafthttp.internal.server.TransportInternals;
+import dev.rafthttp.internal.snapshot.SnapshotRejectedException;
+import dev.rafthttp.internal.snapshot.StagedSnapshot;
+import dev.rafthttp.internal.snapshot.StagingDirectory;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,7 +43,11 @@ class DependenciesTest {
                                 "dev.rafthttp.internal.server..",
                                 "dev.rafthttp.internal.snapshot..",
                                 "dev.rafthttp.internal.stats..")
-                        .and(not(belongToAnyOf(TransportInternals.class))))
+                        .and(not(belongToAnyOf(
+                                TransportInternals.class,
+                                StagingDirectory.class,
+                                StagedSnapshot.class,
+                                SnapshotRejectedException.class))))
                 .check(CLASSES);
     }
 

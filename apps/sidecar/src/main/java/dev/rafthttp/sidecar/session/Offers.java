@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The received snapshots that wait for the node of one session. Each is announced on the session and fetched on a
  * connection of its own. Its sender waits until the node has accepted or rejected it, and the offer is withdrawn if
- * the sender goes. Thread-safe.
+ * the sender disconnects. Thread-safe.
  */
 final class Offers {
     /** The maximum number of offers. Each can hold a file and a connection. */
@@ -213,6 +213,10 @@ final class Offers {
             ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(FrameBuffer.WRITE_BYTES, offer.data.size() + 1));
             try {
                 isWritten = offer.data.read(position, chunk) < 0;
+                if (isWritten) {
+                    // Free the disk space now, because the node may take hours to respond.
+                    offer.data.close();
+                }
             } catch (IOException e) {
                 connection.goodbye(
                         Goodbye.Reason.REASON_UNSPECIFIED, "cannot read the snapshot data: " + Failures.brief(e));

@@ -120,13 +120,13 @@ class OffersTest {
     }
 
     @Test
-    void shouldKeepOfferWhenFetchStartedInTime() throws IOException {
+    void shouldKeepOfferButNotItsDataWhenFetchedInTime() throws IOException {
         CompletableFuture<Void> result = add();
         assertThat(fetch(announced().get(0)).hasChunk()).isTrue();
 
         timers.expireAll();
 
         assertThat(result).isNotDone();
-        assertThat(closedSources).isZero();
+        assertThat(closedSources).isOne();
     }
 }
