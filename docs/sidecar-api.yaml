@@ -844,7 +844,7 @@ components:
           type: string
         node:
           type: object
-          required: [attached, waitingMessages, backpressured, taken, inDoubt, discarded, dropped]
+          required: [attached, waitingMessages, backpressured, taken, inDoubt, discarded, dropped, merged]
           additionalProperties: false
           properties:
             attached:
@@ -858,6 +858,9 @@ components:
               $ref: "#/components/schemas/Count"
             dropped:
               description: The node's messages that were oversized, malformed, invalid or for an unknown peer, by reason.
+              $ref: "#/components/schemas/Counts"
+            merged:
+              description: The node's messages that were merged with an earlier one, by type. No lane counts them.
               $ref: "#/components/schemas/Counts"
         refused:
           description: Rejected requests to this API, by response status.

@@ -49,6 +49,9 @@ type Config struct {
 	Peers   []Peer
 	Removed []uint64
 
+	// Merging says whether the sidecar may merge consecutive MsgApp and MsgAppResp messages.
+	Merging Merging
+
 	// TokenFile names a copy of the sidecar's --node-token-file. It is read for each connection.
 	TokenFile string
 
@@ -70,6 +73,16 @@ type Config struct {
 	// the client is closed or the grace period expires, so a leader should transfer its leadership now.
 	OnDrain func(grace time.Duration)
 }
+
+// Merging lets the sidecar send fewer messages under load. It requires that MsgApp and MsgAppResp mean what they do in
+// go.etcd.io/raft.
+type Merging int
+
+const (
+	MergingDefault Merging = iota // on in the adapters for go.etcd.io/raft, and otherwise off
+	MergingOn
+	MergingOff
+)
 
 // A Message is a Raft message with its route.
 type Message struct {

@@ -79,7 +79,7 @@ func (s *session) handshake() (welcome fields, err error) {
 	}
 	c.mu.Lock()
 	c.session = s // Later membership changes are queued behind the Hello.
-	hello := encodeHello(c.config.Member, c.config.Cluster, c.membership.restart())
+	hello := encodeHello(c.config, c.membership.restart())
 	c.mu.Unlock()
 	// The Hello counts as the first ping, so that a suspension during the handshake ends the session too.
 	s.lastTick.Store(int64(uptime()))

@@ -110,12 +110,12 @@ func appendMessageHeader(b []byte, m Message) []byte {
 }
 
 // encodeHello omits the membership if it is nil.
-func encodeHello(member, cluster uint64, membership []byte) []byte {
-	b := appendUint(appendUint(nil, 1, member), 2, cluster)
+func encodeHello(config Config, membership []byte) []byte {
+	b := appendUint(appendUint(nil, 1, config.Member), 2, config.Cluster)
 	if membership != nil {
 		b = appendBytes(b, 3, membership)
 	}
-	return encodeFrame(fromNodeHello, b)
+	return encodeFrame(fromNodeHello, appendBool(b, 4, config.Merging == MergingOn))
 }
 
 func encodeMember(p Peer, status uint64) []byte {

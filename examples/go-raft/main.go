@@ -9,15 +9,20 @@ import (
 	"time"
 
 	"rafthttp-example/go-raft/internal/server"
+	"rafthttp.dev/sidecar"
 	"rafthttp.dev/sidecar/etcdraft"
 )
 
 func main() {
 	join := flag.Bool("join", false, "start with an empty log and join an existing cluster")
+	merge := flag.Bool("merge", true, "let the sidecar merge messages")
 	options := must(server.ParseOptions())
 	s := open(options.Sidecar.Member, options.Members, options.Data, *join)
 	config := options.Sidecar
 	config.Peers, config.Removed = server.Peers(s.state.URLs), s.state.Removed
+	if !*merge {
+		config.Merging = sidecar.MergingOff
+	}
 	config.OnDrain = func(time.Duration) { s.handOver() }
 	client := must(etcdraft.Start(config, s.node))
 	defer client.Close()

@@ -87,6 +87,7 @@ func StartGroups[M any](config sidecar.Config, codec Codec[M], node Groups[M], s
 }
 
 func start[M any](config sidecar.Config, h *handler[M]) (*Client[M], error) {
+	config.Merging = cmp.Or(config.Merging, sidecar.MergingOn)
 	onLoss := config.OnLoss
 	config.OnLoss = func(loss sidecar.Loss) {
 		if loss.Member != 0 {

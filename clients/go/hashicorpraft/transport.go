@@ -28,7 +28,7 @@ var (
 
 // Config configures a [Transport]. ID, Address, Sidecar.URL and Sidecar.Cluster are required.
 type Config struct {
-	// Sidecar configures the connection to the sidecar. The transport sets its Member and manages the peers.
+	// Sidecar configures the connection to the sidecar. The transport sets its Member and Merging, and manages the peers.
 	Sidecar sidecar.Config
 
 	// ID is the server's [raft.Config.LocalID]. The sidecar's member ID must be its [MemberID].
@@ -112,6 +112,7 @@ func New(config Config) (*Transport, error) {
 	t.lastCall.Store(rand.Uint64() >> 1)
 	options := config.Sidecar
 	options.Member, options.OnConnect, options.OnLoss = member, t.onConnect, t.onLoss
+	options.Merging = sidecar.MergingOff // Each call needs its own response.
 
 	t.mu.Lock() // The callbacks wait until the transport is complete.
 	defer t.mu.Unlock()

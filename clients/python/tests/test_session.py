@@ -30,7 +30,7 @@ class SessionTest(unittest.IsolatedAsyncioTestCase):
         self.connections = asyncio.Queue[tuple[asyncio.StreamReader, asyncio.StreamWriter]]()
         server = await asyncio.start_unix_server(lambda *streams: self.connections.put_nowait(streams), path)
         self.addCleanup(server.close)
-        self.node = Node(f"unix:{path}", 1)
+        self.node = Node(f"unix:{path}", 1, merge=True)
         self.client = self.node.client
         self.addCleanup(self.node.running.cancel)
         await self.accept()
@@ -108,6 +108,7 @@ class SessionTest(unittest.IsolatedAsyncioTestCase):
 
         self.assertEqual(self.node.losses, [Loss(2, (), "no_session")])
         members = [pb.Member(id=2, urls=["http://peer:1"]), pb.Member(id=3, status="STATUS_REMOVED")]
+        self.assertTrue(hello.merge)
         self.assertEqual(hello.membership, pb.Membership(members=members, complete=True))
         self.writer.write(delimited(pb.ToNode(welcome=pb.Welcome(session=2))))
         self.writer.write(delimited(pb.ToNode(membership_result=pb.Result())))

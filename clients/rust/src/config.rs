@@ -10,6 +10,8 @@ pub struct Config {
     pub(crate) member: u64,
     pub(crate) cluster: u64,
     pub(crate) membership: Option<Membership>,
+    /// `None` leaves the choice to the adapter.
+    pub(crate) merge: Option<bool>,
     pub(crate) token_file: Option<PathBuf>,
     #[cfg(feature = "tls")]
     pub(crate) tls: Option<crate::tls::Tls>,
@@ -24,6 +26,7 @@ impl Config {
             member,
             cluster,
             membership: None,
+            merge: None,
             token_file: None,
             #[cfg(feature = "tls")]
             tls: None,
@@ -34,6 +37,13 @@ impl Config {
     /// the peers that it has.
     pub fn peers(mut self, peers: impl IntoIterator<Item = Peer>, removed: impl IntoIterator<Item = u64>) -> Config {
         self.membership = Some(Membership::complete(peers, removed));
+        self
+    }
+
+    /// Sets whether the sidecar may merge consecutive MsgApp and MsgAppResp messages, which must then mean what they
+    /// do in raft-rs. By default, only the raft-rs adapter enables this.
+    pub fn merge(mut self, enabled: bool) -> Config {
+        self.merge = Some(enabled);
         self
     }
 

@@ -76,6 +76,8 @@ pub struct Hello {
     pub cluster: u64,
     #[prost(message, optional, tag = "3")]
     pub membership: ::core::option::Option<Membership>,
+    #[prost(bool, tag = "4")]
+    pub merge: bool,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Welcome {

@@ -137,7 +137,8 @@ impl Transport {
     /// # Errors
     ///
     /// Fails if the URL is invalid or the thread cannot be started.
-    pub fn start(config: Config, wake: impl Fn() + Send + Sync + 'static) -> Result<Transport> {
+    pub fn start(mut config: Config, wake: impl Fn() + Send + Sync + 'static) -> Result<Transport> {
+        config.merge.get_or_insert(true);
         let runtime = Builder::new_current_thread().enable_all().build()?;
         let handle = runtime.handle().clone();
         let started = {

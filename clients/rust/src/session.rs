@@ -87,7 +87,8 @@ impl SessionTask {
     async fn handshake(&self) -> Result<(Reader, Writer, SessionHandle)> {
         let (mut reader, mut writer) = self.shared.connector.connect().await?;
         let membership = self.shared.with(|state| state.membership_to_send());
-        let hello = Hello { member: self.config.member, cluster: self.config.cluster, membership };
+        let merge = self.config.merge.unwrap_or(false);
+        let hello = Hello { member: self.config.member, cluster: self.config.cluster, membership, merge };
         let hello_sent = uptime();
         writer.write([from_node::Frame::Hello(hello)]).await?;
         loop {

@@ -126,11 +126,12 @@ class Client:
 
     `url` is the sidecar's --listen-node: http(s)://HOST:PORT or unix:/PATH. `peers`, if given, replaces the peers in
     the sidecar's options. `token_file` is reread for each connection. `tls` is a PEM CA file or an SSLContext; by
-    default, https trusts the system's CAs.
+    default, https trusts the system's CAs. `merge` lets the sidecar merge consecutive MsgApp and MsgAppResp messages,
+    which must then mean what they do in go.etcd.io/raft.
     """
 
     def __init__(self, url: str, member: int, cluster: int, handler: Handler, *, peers: Iterable[Peer] | None = None,
-                 token_file: str | os.PathLike[str] | None = None,
+                 merge: bool = False, token_file: str | os.PathLike[str] | None = None,
                  tls: str | os.PathLike[str] | ssl.SSLContext | None = None) -> None:
         if tls is not None and not isinstance(tls, ssl.SSLContext):
             tls = ssl.create_default_context(cafile=tls)
@@ -140,7 +141,7 @@ class Client:
         self._dialer = Dialer(url, Path(token_file) if token_file else None, tls)
         self._url, self._member, self._cluster, self._handler = url, member, cluster, handler
         self._members = {peer.id: _member(peer) for peer in peers or ()}
-        self._complete = peers is not None
+        self._complete, self._merge = peers is not None, merge
         self._results = deque[list[asyncio.Future[None]]]()  # One list for each Membership that awaits its result.
         self._session: _Session | None = None  # Set when Hello is written.
         self._max_message_bytes: int | None = None
@@ -330,7 +331,8 @@ class Client:
                 connection = await cleanup.enter_async_context(self._dialer.connect())
                 session = self._session = _Session(connection)
                 cleanup.push_async_callback(self._end, session)
-                hello = pb.Hello(member=self._member, cluster=self._cluster, membership=self._membership())
+                hello = pb.Hello(member=self._member, cluster=self._cluster, membership=self._membership(),
+                                 merge=self._merge)
                 if hello.HasField("membership"):  # Its result also covers every change that is still waiting.
                     self._results = deque([[result for results in self._results for result in results]])
                 else:

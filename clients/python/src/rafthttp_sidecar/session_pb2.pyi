@@ -59,14 +59,16 @@ class ToNode(_message.Message):
     def __init__(self, welcome: _Optional[_Union[Welcome, _Mapping]] = ..., loss: _Optional[_Union[Loss, _Mapping]] = ..., snapshot_offer: _Optional[_Union[SnapshotOffer, _Mapping]] = ..., message: _Optional[_Union[RaftMessage, _Mapping]] = ..., membership_result: _Optional[_Union[Result, _Mapping]] = ..., ping: _Optional[_Union[Ping, _Mapping]] = ..., draining: _Optional[_Union[Draining, _Mapping]] = ..., chunk: _Optional[bytes] = ..., end: _Optional[_Union[End, _Mapping]] = ..., ready: _Optional[_Union[Ready, _Mapping]] = ..., waiting: _Optional[_Union[Waiting, _Mapping]] = ..., result: _Optional[_Union[Result, _Mapping]] = ..., goodbye: _Optional[_Union[Goodbye, _Mapping]] = ...) -> None: ...
 
 class Hello(_message.Message):
-    __slots__ = ("member", "cluster", "membership")
+    __slots__ = ("member", "cluster", "membership", "merge")
     MEMBER_FIELD_NUMBER: _ClassVar[int]
     CLUSTER_FIELD_NUMBER: _ClassVar[int]
     MEMBERSHIP_FIELD_NUMBER: _ClassVar[int]
+    MERGE_FIELD_NUMBER: _ClassVar[int]
     member: int
     cluster: int
     membership: Membership
-    def __init__(self, member: _Optional[int] = ..., cluster: _Optional[int] = ..., membership: _Optional[_Union[Membership, _Mapping]] = ...) -> None: ...
+    merge: bool
+    def __init__(self, member: _Optional[int] = ..., cluster: _Optional[int] = ..., membership: _Optional[_Union[Membership, _Mapping]] = ..., merge: bool = ...) -> None: ...
 
 class Welcome(_message.Message):
     __slots__ = ("session", "max_message_bytes", "reports_progress")

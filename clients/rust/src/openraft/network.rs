@@ -54,7 +54,7 @@ impl<C: TypeConfig, S> Network<C, S> {
     /// Returns [`Error::Config`] if the URL is invalid.
     pub fn start(config: Config) -> Result<(Network<C, S>, Server<C>)> {
         let local = config.member;
-        let (client, events) = Client::start(config)?;
+        let (client, events) = Client::start(config.merge(false))?;
         let calls = Arc::new(Calls::new(client, local));
         Ok((Network { calls: calls.clone(), snapshots: PhantomData }, Server { calls, events }))
     }

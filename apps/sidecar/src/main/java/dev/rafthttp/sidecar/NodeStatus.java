@@ -69,7 +69,8 @@ final class NodeStatus implements AdminApi.Subject {
             long taken,
             long inDoubt,
             long discarded,
-            Map<DropReason, Long> dropped) {}
+            Map<DropReason, Long> dropped,
+            Map<String, Long> merged) {}
 
     NodeStatus(
             JettyRaftTransport transport,
@@ -101,6 +102,11 @@ final class NodeStatus implements AdminApi.Subject {
     @Override
     public Optional<String> notReady() {
         return attachment.isAttached() ? Optional.empty() : Optional.of("no node is attached; waiting for a session");
+    }
+
+    @Override
+    public Map<MemberId, String> names() {
+        return names.all();
     }
 
     @Override
@@ -183,6 +189,11 @@ final class NodeStatus implements AdminApi.Subject {
                         "Number of outgoing messages dropped before sending, by reason",
                         counter -> events.unsent().forEach((reason, messages) -> counter.add(messages, reason.label())),
                         "reason"),
+                Collectors.counter(
+                        "rafthttp_node_merged_messages_total",
+                        "Number of outgoing messages merged with an earlier one, by type",
+                        counter -> attachment.merged().forEach((type, messages) -> counter.add(messages, type)),
+                        "type"),
                 Collectors.refusedConnections(transport::rejectedConnections));
     }
 
@@ -195,6 +206,7 @@ final class NodeStatus implements AdminApi.Subject {
                 inbox.taken(),
                 inbox.inDoubt(),
                 inbox.discarded(),
-                events.unsent());
+                events.unsent(),
+                attachment.merged());
     }
 }

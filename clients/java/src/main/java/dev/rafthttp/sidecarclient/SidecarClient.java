@@ -55,7 +55,7 @@ public final class SidecarClient implements AutoCloseable {
     private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
     private static final Duration MAX_BACKOFF = Duration.ofSeconds(1);
 
-    private final ClusterId cluster;
+    private final Hello identity;
     private final ThreadPoolExecutor threads;
     private final ThreadPoolExecutor reportThread;
     private final Session.Context context;
@@ -88,7 +88,11 @@ public final class SidecarClient implements AutoCloseable {
                 0, Integer.MAX_VALUE, 10, SECONDS, new SynchronousQueue<>(), factory, afterClose);
         reportThread = new ThreadPoolExecutor(1, 1, 0, SECONDS, new LinkedBlockingQueue<>(), factory, afterClose);
         Reports reports = new Reports(builder.member, builder.callback, builder.listener, reportThread);
-        cluster = builder.cluster;
+        identity = Hello.newBuilder()
+                .setMember(builder.member.value())
+                .setCluster(builder.cluster.value())
+                .setMerge(builder.merges)
+                .build();
         context = new Session.Context(
                 endpoint,
                 builder.member,
@@ -173,8 +177,7 @@ public final class SidecarClient implements AutoCloseable {
 
     /** Runs a session to its end, and returns whether the sidecar accepted it. */
     private boolean run(Session session) {
-        Hello.Builder hello =
-                Hello.newBuilder().setMember(context.member().value()).setCluster(cluster.value());
+        Hello.Builder hello = identity.toBuilder();
         peers.attach(session).ifPresent(hello::setMembership);
         session.run(() -> session.open(hello.build()));
         if (session.hasEnded()) {
@@ -385,6 +388,7 @@ public final class SidecarClient implements AutoCloseable {
         private Endpoint.@Nullable Credential<SSLContext> tls;
         private @Nullable SnapshotHandler snapshotHandler;
         private SidecarListener listener = new SidecarListener() {};
+        private boolean merges;
         private LongSupplier clock = new BootClock();
 
         private Builder(URI address, MemberId member, ClusterId cluster, RaftCallback callback) {
@@ -434,6 +438,15 @@ public final class SidecarClient implements AutoCloseable {
             } catch (IOException e) {
                 throw new UncheckedIOException("cannot load " + name + ": " + Failures.brief(e), e);
             }
+        }
+
+        /**
+         * Sets whether the sidecar may merge consecutive MsgApp and MsgAppResp messages, which must then mean what they
+         * do in go.etcd.io/raft. The default is false.
+         */
+        public Builder merge(boolean enabled) {
+            merges = enabled;
+            return this;
         }
 
         /** Sets the listener for sessions, losses and the sidecar's shutdown. These are logged in any case. */

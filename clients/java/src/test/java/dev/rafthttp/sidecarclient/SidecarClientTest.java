@@ -94,6 +94,15 @@ class SidecarClientTest {
         client.close();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldAskForMergingOnlyWhenEnabled(boolean merges) throws Exception {
+        client.close();
+        client = (merges ? builder(raft).merge(true) : builder(raft)).build();
+
+        assertThat(connect().first.getHello().getMerge()).isEqualTo(merges);
+    }
+
     @Test
     void shouldRepeatUnansweredMembershipInNextHello() throws Exception {
         CompletableFuture<Void> set = client.setPeers(List.of(Peer.voter(PEER, URLS)), List.of(new MemberId(0xc)));

@@ -11,6 +11,7 @@ import dev.rafthttp.session.ToNode;
 import dev.rafthttp.session.Welcome;
 import dev.rafthttp.sidecar.peers.Peers;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -81,6 +82,7 @@ public final class Attachment {
                 connection,
                 this,
                 outgoing,
+                hello.getMerge(),
                 peers,
                 new Inbox(Inbox.MAX_MESSAGES, MemoryBudget.ofProcess(), counters, transport::reportBacklogFull),
                 new Offers(connection, threads.disk(), threads.scheduler()),
@@ -181,6 +183,11 @@ public final class Attachment {
         if (session != null) {
             session.reportLoss(member, group, reason, detail);
         }
+    }
+
+    /** Returns the number of the node's messages that were merged with an earlier one, by type. */
+    public Map<String, Long> merged() {
+        return outgoing.merged();
     }
 
     public boolean isAttached() {

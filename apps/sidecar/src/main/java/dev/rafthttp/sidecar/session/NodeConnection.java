@@ -49,6 +49,9 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
     /** The largest buffer size that Jetty pools. */
     private static final int READ_BYTES = 64 << 10;
 
+    /** How long input is left to accumulate when the exchange asks for it. Allows for timer slack within 1 ms. */
+    private static final Duration PAUSE = Duration.ofNanos(850_000);
+
     /** How long a node has to read a Goodbye. Closing the socket earlier could reset it and discard the frame. */
     private static final Duration GOODBYE_LINGER = Duration.ofSeconds(1);
 
@@ -80,6 +83,11 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
 
         /** Called when those bytes have been decoded. */
         default void afterDecode() {}
+
+        /** Returns whether to wait briefly before the next read, so that it gets more frames. Called when none is left. */
+        default boolean shouldPause() {
+            return false;
+        }
 
         /** Returns the next frames to write, or null to wait for {@link NodeConnection#signal}. */
         default @Nullable Output poll() {
@@ -231,6 +239,9 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
             }
             if (count > 0) {
                 decode(buffer);
+            }
+            if (count == 0 && exchange.shouldPause()) {
+                return () -> scheduler.schedule(() -> getEndPoint().fillInterested(readable), PAUSE);
             }
             // Yield to the event loop, which also writes what was read and serves the peers.
             if (count == 0 || (EventLoop.isCurrent() && (budget -= count) <= 0)) {

@@ -26,8 +26,13 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.RaftMessage;
 import dev.rafthttp.sidecar.peers.Peers;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +52,10 @@ public final class Outgoing {
     private final RaftObserver raft;
     private final @Nullable FaultInjector faults;
     private final int maxMessageBytes;
+    private final PeerLimits peerLimits;
     private final DropListener drops;
+    private final Map<MessageType, LongAdder> merged =
+            Map.of(MessageType.MsgApp, new LongAdder(), MessageType.MsgAppResp, new LongAdder());
     private final Quota parsing = new Quota(MemoryBudget.ofProcess(), "messages from the node", Long.MAX_VALUE);
 
     /** Receives the messages that are dropped before they reach the transport. */
@@ -79,6 +87,7 @@ public final class Outgoing {
             TransportInternals transport,
             Instruments instruments,
             int maxMessageBytes,
+            PeerLimits peerLimits,
             DropListener drops) {
         this.member = member;
         this.peers = peers;
@@ -88,6 +97,7 @@ public final class Outgoing {
         this.raft = instruments.raft();
         this.faults = instruments.faults().orElse(null);
         this.maxMessageBytes = maxMessageBytes;
+        this.peerLimits = peerLimits;
         this.drops = drops;
     }
 
@@ -99,12 +109,23 @@ public final class Outgoing {
         return maxMessageBytes;
     }
 
-    /**
-     * Queues a message, or drops and reports it. The write is deferred until {@link #flush}.
-     *
-     * @param unflushed the list to which a queued message is added
-     */
-    void send(RaftMessage frame, List<Envelope> unflushed) {
+    /** Returns a merger whose merges are {@linkplain #merged counted}. */
+    Merger newMerger(Consumer<RoutedMessage> next) {
+        return new Merger(
+                to -> Math.min(maxMessageBytes, peerLimits.of(to)),
+                type -> Objects.requireNonNull(merged.get(type)).increment(),
+                next);
+    }
+
+    /** Returns the number of messages that were merged with an earlier one, by type. */
+    Map<String, Long> merged() {
+        Map<String, Long> counts = new TreeMap<>();
+        merged.forEach((type, count) -> counts.put(type.name(), count.sum()));
+        return counts;
+    }
+
+    /** Passes on a valid message, and drops and reports any other. */
+    void validate(RaftMessage frame, Consumer<RoutedMessage> next) {
         RoutedMessage routed;
         try {
             routed = accept(frame, false);
@@ -112,6 +133,15 @@ public final class Outgoing {
             drops.dropped(e.message, e.reason, String.valueOf(e.getMessage()));
             return;
         }
+        next.accept(routed);
+    }
+
+    /**
+     * Queues a valid message. The write is deferred until {@link #flush}.
+     *
+     * @param unflushed the list to which the message is added
+     */
+    void send(RoutedMessage routed, List<Envelope> unflushed) {
         raft.observe(routed.group(), member.value(), routed.to(), routed.message());
         Envelope envelope = routed.toEnvelope();
         peers.sent(envelope);

@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar.session;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.session.FromNode;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.session.Membership;
@@ -24,6 +25,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -65,6 +67,11 @@ final class Session implements NodeConnection.Exchange {
     /** Messages that have been queued in the transport since the last flush. Accessed only by the reading thread. */
     private final List<Envelope> unflushed = new ArrayList<>();
 
+    /** Null unless the node has asked for merging. Accessed only by the reading thread. */
+    private final @Nullable Merger merger;
+
+    private final Consumer<RoutedMessage> validMessages;
+
     private volatile long lastReadNanos;
     private volatile boolean closed;
 
@@ -72,6 +79,7 @@ final class Session implements NodeConnection.Exchange {
             NodeConnection connection,
             Attachment attachment,
             Outgoing outgoing,
+            boolean merges,
             Peers peers,
             Inbox inbox,
             Offers offers,
@@ -80,6 +88,9 @@ final class Session implements NodeConnection.Exchange {
         this.connection = connection;
         this.attachment = attachment;
         this.outgoing = outgoing;
+        Consumer<RoutedMessage> send = message -> outgoing.send(message, unflushed);
+        this.merger = merges ? outgoing.newMerger(send) : null;
+        this.validMessages = merger == null ? send : merger::add;
         this.peers = peers;
         this.inbox = inbox;
         this.offers = offers;
@@ -160,7 +171,7 @@ final class Session implements NodeConnection.Exchange {
     @Override
     public void onFrame(FromNode frame) throws ProtocolException {
         switch (frame.getFrameCase()) {
-            case MESSAGE -> outgoing.send(frame.getMessage(), unflushed);
+            case MESSAGE -> outgoing.validate(frame.getMessage(), validMessages);
             case MEMBERSHIP -> attachment.apply(this, frame.getMembership());
             case PING, FRAME_NOT_SET -> {}
             default -> throw NodeConnection.unexpected(frame, "message, membership or ping");
@@ -178,11 +189,23 @@ final class Session implements NodeConnection.Exchange {
 
     @Override
     public void afterDecode() {
+        flush();
+    }
+
+    private void flush() {
+        if (merger != null) {
+            merger.flush();
+        }
         outgoing.flush(unflushed);
     }
 
+    @Override
+    public boolean shouldPause() {
+        return merger != null && merger.getAndClearMergedEntries();
+    }
+
     void apply(Membership membership) {
-        outgoing.flush(unflushed);
+        flush();
         membershipResult(peers.apply(membership).orElse(""));
     }
 
