@@ -31,16 +31,18 @@ type transport interface {
 	addPeer(id uint64, url string)
 }
 
-// Start creates the transport named by config.URL, which must be "etcd" or "post".
+// Start creates the transport named by config.URL, which must be "etcd", "etcd-merged" or "post".
 func Start(config sidecar.Config, node raft.Node) (*Client, error) {
 	client := &Client{member: config.Member, known: map[uint64]bool{}}
 	switch config.URL {
 	case "etcd":
 		client.transport = newEtcd(config, node)
+	case "etcd-merged":
+		client.transport = merging{newEtcd(config, node)}
 	case "post":
 		client.transport = &posts{node: node, queues: map[uint64]chan *raftpb.Message{}}
 	default:
-		return nil, fmt.Errorf("unknown transport %q: must be etcd or post", config.URL)
+		return nil, fmt.Errorf("unknown transport %q: must be etcd, etcd-merged or post", config.URL)
 	}
 	client.SetPeers(config.Peers, config.Removed)
 	return client, nil

@@ -125,7 +125,7 @@ final class Report implements Callable<Integer> {
     }
 
     private void measureMicroRaft(PrintWriter progress) throws IOException, InterruptedException {
-        WriteTable table = new WriteRuns(List.of(WRITERS), 128, 0, quick ? 0 : 15, quick ? 1 : 3, rounds, null)
+        WriteTable table = new WriteRuns(List.of(WRITERS), 128, 0, quick ? 0 : 15, quick ? 1 : 2, rounds, null)
                 .measure(List.of(StoreKind.MICRORAFT, StoreKind.MICRORAFT_GRPC), LogLocation.DISK, progress);
         String phase = WriteRuns.phase(WRITERS);
         add(

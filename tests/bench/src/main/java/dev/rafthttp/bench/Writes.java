@@ -36,7 +36,7 @@ final class Writes implements Callable<Integer> {
             names = "--stores",
             split = ",",
             description = "comma-separated stores: ${COMPLETION-CANDIDATES} (default ${DEFAULT-VALUE})")
-    private List<StoreKind> kinds = List.of(StoreKind.GO_ETCD, StoreKind.GO_HAPROXY, StoreKind.GO_SIDECAR);
+    private List<StoreKind> kinds = List.of(StoreKind.GO_ETCD, StoreKind.GO_ETCD_MERGED, StoreKind.GO_SIDECAR);
 
     @Option(names = "--log", split = ",", description = "Raft log locations to measure (default ${DEFAULT-VALUE})")
     private List<LogLocation> logs = List.of(LogLocation.MEMORY, LogLocation.DISK);
@@ -45,7 +45,7 @@ final class Writes implements Callable<Integer> {
             names = "--writers",
             split = ",",
             description = "comma-separated numbers of concurrent clients (default ${DEFAULT-VALUE})")
-    private List<Integer> writers = List.of(64, 1);
+    private List<Integer> writers = List.of(64, 8, 1);
 
     @Option(names = "--size", description = "value size in bytes (default ${DEFAULT-VALUE})")
     private int size = 128;
@@ -56,20 +56,18 @@ final class Writes implements Callable<Integer> {
                     "duration of the cold-start measurement in seconds, or 0 to skip it (default ${DEFAULT-VALUE})")
     private int firstSeconds = 5;
 
-    @Option(
-            names = "--warm-up",
-            description = "JVM warm-up time in seconds for the highest writer count; lower counts use one fifth of"
-                    + " this time (default ${DEFAULT-VALUE})")
+    @Option(names = "--warm-up", description = "JVM warm-up time in seconds (default ${DEFAULT-VALUE})")
     private int warmUpSeconds = 25;
 
     @Option(
             names = "--seconds",
             description = "duration in seconds of each measurement after warm-up (default ${DEFAULT-VALUE})")
-    private int seconds = 4;
+    private int seconds = 2;
 
     @Option(
             names = "--rounds",
-            description = "number of rounds; the store is restarted for each round (default ${DEFAULT-VALUE})")
+            description = "number of starts; each adds " + WriteRuns.TURNS_PER_ROUND
+                    + " warm measurements (default ${DEFAULT-VALUE})")
     private int rounds = 3;
 
     @Option(
@@ -125,7 +123,7 @@ final class Writes implements Callable<Integer> {
         return Lines.format(
                 """
                 %s, %s, %d cores, Java %s with %s.
-                %s with %d B values. Warm measurements run for %d s after a %d s warm-up.
+                %s with %d B values. Warm figures are from %d turns of %d s, after a %d s warm-up.
                 """,
                 launcher == null ? "Commit `" + Checkout.commit() + "`" : "`" + launcher + "`",
                 LocalDate.now(ZoneOffset.UTC),
@@ -134,6 +132,7 @@ final class Writes implements Callable<Integer> {
                 javaOptions.isEmpty() ? "the launcher's default options" : "`" + javaOptions + "`",
                 Median.describe(rounds),
                 size,
+                rounds * WriteRuns.TURNS_PER_ROUND,
                 seconds,
                 warmUpSeconds);
     }

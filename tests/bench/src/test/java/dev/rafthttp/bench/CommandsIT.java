@@ -127,7 +127,7 @@ class CommandsIT {
     void shouldCompareWritePerformanceAcrossTransports() {
         int status = run(
                 "writes",
-                "--stores=go-etcd,go-haproxy,go-sidecar,go-post",
+                "--stores=go-etcd,go-etcd-merged,go-haproxy,go-sidecar,go-post",
                 "--launcher=" + Checkout.resolve("apps/dist/target/rafthttp/bin/rafthttp"),
                 "--log=disk",
                 "--writers=1,4",
@@ -139,10 +139,10 @@ class CommandsIT {
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
         assertThat(out.toString().replaceAll("(?<=\\| )\\d[\\d,.]*(?= [|×])", "N"))
                 .contains(
-                        "| etcd | HAProxy | sidecars | POST per message | ÷ HAProxy | ÷ etcd |",
-                        "| 4 writers, first 1 s: writes/s | N | N | N | N | N × | N × |",
-                        "| 4 writers: peak resident memory per proxy, MiB |  | N | N |  | N × |  |",
-                        "| 1 writer: leader proxy wake-ups per write |  | N | N |  | N × |  |");
+                        "| etcd | etcd, merged | HAProxy | sidecars | POST per message | ÷ HAProxy | ÷ etcd |",
+                        "| 4 writers, first 1 s: writes/s | N | N | N | N | N | N × | N × | N × |",
+                        "| 4 writers: peak resident memory per proxy, MiB |  |  | N | N |  | N × |  |",
+                        "| 1 writer: leader proxy wake-ups per write |  |  | N | N |  | N × |  |");
     }
 
     @Test

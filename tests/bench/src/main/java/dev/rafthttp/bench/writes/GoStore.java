@@ -58,6 +58,7 @@ final class GoStore implements Store {
                 timeout server 1m
             """;
 
+    private final StoreKind kind;
     private final int size;
     private final Path program;
     private final TemporaryDirectory directory;
@@ -77,6 +78,7 @@ final class GoStore implements Store {
      */
     GoStore(StoreKind kind, LogLocation log, int size, @Nullable Path launcher, @Nullable WanLink link)
             throws IOException {
+        this.kind = kind;
         this.size = size;
         List<URI> loopback = freeUrls();
         peerUrls = link == null ? loopback : withHosts(loopback, link::peerHost);
@@ -86,8 +88,10 @@ final class GoStore implements Store {
         try {
             long start = System.nanoTime();
             switch (kind) {
-                case GO_SIDECAR, HASHICORP_SIDECAR -> startWithSidecars(Objects.requireNonNull(launcher), link != null);
+                case GO_SIDECAR, GO_SIDECAR_UNMERGED, HASHICORP_SIDECAR ->
+                    startWithSidecars(Objects.requireNonNull(launcher), link != null);
                 case GO_HAPROXY -> startWithHaproxy();
+                case GO_ETCD_MERGED -> startWithoutProxies("etcd-merged");
                 case GO_POST -> startWithoutProxies("post");
                 case HASHICORP_TCP -> startWithoutProxies("tcp");
                 default -> startWithoutProxies("etcd");
@@ -182,14 +186,18 @@ final class GoStore implements Store {
         String members = IntStream.range(0, MEMBERS)
                 .mapToObj(i -> (i + 1) + "=" + urls.get(i))
                 .collect(Collectors.joining(","));
-        nodeCommands.add(Command.of(
-                        program,
-                        "--id=" + id,
-                        "--cluster=1",
-                        "--members=" + members,
-                        "--node=" + transport,
-                        "--data=" + directory.path().resolve(id),
-                        "--listen=" + clientUrls.get(index).getAuthority())
+        List<Object> words = new ArrayList<>(List.of(
+                program,
+                "--id=" + id,
+                "--cluster=1",
+                "--members=" + members,
+                "--node=" + transport,
+                "--data=" + directory.path().resolve(id),
+                "--listen=" + clientUrls.get(index).getAuthority()));
+        if (kind == StoreKind.GO_SIDECAR_UNMERGED) {
+            words.add("--merge=false");
+        }
+        nodeCommands.add(Command.of(words)
                 .env("PEER_LISTEN_ADDRESS", listenUrls.get(index).getAuthority()));
         nodes.add(launchNode(index));
     }

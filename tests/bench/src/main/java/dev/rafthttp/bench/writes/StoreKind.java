@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
 public enum StoreKind {
     /** etcd's transport, embedded in the store. */
     GO_ETCD("etcd"),
+    /** etcd's transport, with the messages of each Ready merged in the node as a sidecar would merge them. */
+    GO_ETCD_MERGED("etcd, merged"),
     /**
      * etcd's transport, routed through one HAProxy per member. Any sidecar design adds two network hops, and this
      * configuration measures the cost of those hops alone.
@@ -18,6 +20,7 @@ public enum StoreKind {
     GO_HAPROXY("HAProxy"),
     /** One sidecar per member, which is the store's normal configuration. */
     GO_SIDECAR("sidecars"),
+    GO_SIDECAR_UNMERGED("sidecars, unmerged"),
     /** A transport that sends each message directly to the peer in its own HTTP request. */
     GO_POST("POST per message"),
     /** The hashicorp/raft store on that library's own transport. */
@@ -40,7 +43,7 @@ public enum StoreKind {
     }
 
     public boolean hasSidecars() {
-        return this == GO_SIDECAR || this == HASHICORP_SIDECAR;
+        return this == GO_SIDECAR || this == GO_SIDECAR_UNMERGED || this == HASHICORP_SIDECAR;
     }
 
     public boolean isHashicorp() {
@@ -60,10 +63,9 @@ public enum StoreKind {
      */
     Store open(LogLocation log, int size, @Nullable Path launcher) throws IOException {
         return switch (this) {
-            case GO_ETCD, GO_HAPROXY, GO_SIDECAR, GO_POST, HASHICORP_TCP, HASHICORP_SIDECAR ->
-                new GoStore(this, log, size, launcher, null);
             case MICRORAFT -> new LibraryStore(MicroRaftOverRafthttp.class, log, size);
             case MICRORAFT_GRPC -> new LibraryStore(MicroRaftOverGrpc.class, log, size);
+            default -> new GoStore(this, log, size, launcher, null);
         };
     }
 

@@ -14,11 +14,15 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures several stores in turn. Each round restarts every store and runs it alone on the machine.
+ * Measures several stores in turn. Each round restarts every store, and measures its start. Then all keep running, and
+ * take turns under load, because the speed of a shared machine varies too much between separate runs.
  *
  * @param writers the client counts to measure
  * @param size the value size in bytes
@@ -36,53 +40,67 @@ public record WriteRuns(
         int rounds,
         @Nullable Path launcher) {
 
-    /**
-     * The warm-up time is divided by this value for all but the first client count, because most of the code has
-     * already been compiled by then.
-     */
-    private static final int LATER_WARM_UP_DIVISOR = 5;
+    /** The number of warm measurements for each start. */
+    public static final int TURNS_PER_ROUND = 3;
 
     public WriteRuns {
         writers = writers.stream().distinct().sorted(Comparator.reverseOrder()).toList();
     }
 
     /**
-     * Runs all rounds, alternating between the stores.
+     * Runs all measurements.
      *
      * @param progress receives one line per measurement
      */
     public WriteTable measure(List<StoreKind> kinds, LogLocation log, PrintWriter progress)
             throws IOException, InterruptedException {
         WriteTable table = new WriteTable(log.title(), kinds, progress);
-        for (int round = 0; round < rounds; round++) {
-            for (StoreKind kind : kinds) {
-                try (Store store = kind.open(log, size, launcher)) {
-                    measure(kind, store, table);
+        Map<StoreKind, Store> running = new EnumMap<>(StoreKind.class);
+        try {
+            for (int round = 0; round < rounds; round++) {
+                for (StoreKind kind : kinds) {
+                    Optional.ofNullable(running.remove(kind)).ifPresent(Store::close);
+                    Store store = kind.open(log, size, launcher);
+                    running.put(kind, store);
+                    measureStart(kind, store, table);
                 }
             }
+            for (Map.Entry<StoreKind, Store> each : running.entrySet()) {
+                if (each.getKey().hasJvm() && warmUpSeconds > 0) {
+                    each.getValue().measure(writers.get(0), warmUpSeconds);
+                }
+            }
+            for (int turn = 0; turn < rounds * TURNS_PER_ROUND; turn++) {
+                for (int number : writers) {
+                    for (Map.Entry<StoreKind, Store> each : running.entrySet()) {
+                        table.add(
+                                each.getKey(),
+                                phase(number),
+                                each.getValue().measure(number, seconds),
+                                figures(number));
+                    }
+                }
+            }
+        } finally {
+            running.values().forEach(Store::close);
         }
         return table;
     }
 
-    private void measure(StoreKind kind, Store store, WriteTable table) throws IOException, InterruptedException {
-        int max = writers.get(0);
+    private void measureStart(StoreKind kind, Store store, WriteTable table) throws IOException, InterruptedException {
         table.add(kind, "Start", store.startup(), START_SECONDS, START_CPU);
         if (firstSeconds > 0) {
-            String phase = phase(max) + ", first " + firstSeconds + " s";
-            table.add(kind, phase, store.measure(max, firstSeconds), WRITES, P99);
+            String phase = phase(writers.get(0)) + ", first " + firstSeconds + " s";
+            table.add(kind, phase, store.measure(writers.get(0), firstSeconds), WRITES, P99);
         }
-        for (int number : writers) {
-            int warmUp = number == max ? warmUpSeconds : warmUpSeconds / LATER_WARM_UP_DIVISOR;
-            if (kind.hasJvm() && warmUp > 0) {
-                store.measure(number, warmUp);
-            }
-            // Report wakeups only when there is a single writer, because one wakeup can serve several concurrent
-            // writes. Report memory usage only when there are multiple writers.
-            Figure[] figures = number == 1
-                    ? new Figure[] {WRITES, P50, P99, CPU, PROXY_CPU, WAKE_UPS}
-                    : new Figure[] {WRITES, P50, P99, CPU, PROXY_CPU, RESIDENT};
-            table.add(kind, phase(number), store.measure(number, seconds), figures);
+    }
+
+    private Figure[] figures(int number) {
+        if (number == writers.get(0)) {
+            return new Figure[] {WRITES, P50, P99, CPU, PROXY_CPU, RESIDENT};
         }
+        // One wake-up can serve several concurrent writes.
+        return number == 1 ? new Figure[] {WRITES, P99, WAKE_UPS} : new Figure[] {WRITES, P99};
     }
 
     /** Returns the {@link WriteTable} row label for the given number of clients, such as "64 writers". */

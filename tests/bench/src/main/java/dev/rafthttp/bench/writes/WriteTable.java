@@ -16,6 +16,8 @@ public final class WriteTable {
     private static final List<Ratio> RATIOS = List.of(
             new Ratio(StoreKind.GO_SIDECAR, StoreKind.GO_HAPROXY),
             new Ratio(StoreKind.GO_SIDECAR, StoreKind.GO_ETCD),
+            new Ratio(StoreKind.GO_SIDECAR, StoreKind.GO_ETCD_MERGED),
+            new Ratio(StoreKind.GO_SIDECAR, StoreKind.GO_SIDECAR_UNMERGED),
             new Ratio(StoreKind.HASHICORP_SIDECAR, StoreKind.HASHICORP_TCP),
             new Ratio(StoreKind.MICRORAFT, StoreKind.MICRORAFT_GRPC));
 
