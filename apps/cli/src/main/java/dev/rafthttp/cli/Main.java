@@ -10,6 +10,7 @@ import dev.rafthttp.cli.options.Shutdown;
 import dev.rafthttp.cli.relay.InsertCommand;
 import dev.rafthttp.cli.relay.RelayCommand;
 import dev.rafthttp.cli.sidecar.SidecarCommand;
+import dev.rafthttp.cli.sidecar.TestClusterCommand;
 import dev.rafthttp.cli.status.StatusCommand;
 import dev.rafthttp.cli.tap.TapCommand;
 import dev.rafthttp.cli.verify.VerifyNodeCommand;
@@ -100,6 +101,7 @@ public final class Main {
         return List.of(
                 new SidecarCommand(stop),
                 new RelayCommand(stop),
+                new TestClusterCommand(out, err, stop),
                 new AttachCommand(System.in, out, err, stop),
                 new StatusCommand(out),
                 new TapCommand(out, stop),

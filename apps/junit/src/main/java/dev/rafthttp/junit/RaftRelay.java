@@ -12,6 +12,8 @@ import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.LoopbackUrls;
 import dev.rafthttp.admin.config.TransportSettings;
+import dev.rafthttp.admin.nemesis.NemesisOptions;
+import dev.rafthttp.admin.nemesis.Verdict;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.Relay;
@@ -224,6 +226,27 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     }
 
     /**
+     * Runs the nemesis, which aims faults at the leader and its followers, and heals the network after each step. Write
+     * to the members meanwhile. {@link #SEED} determines the steps, but not their timing. All other faults are cleared.
+     *
+     * @param steps the number of steps, at least 1; ten include every kind
+     * @return a description of the steps
+     * @throws AssertionError on a safety violation, if the cluster does not recover from a step within a minute, or if the
+     *     run causes no election. The message has the evidence, the steps, the seed and the path of a trace
+     */
+    public String runNemesis(int steps) throws InterruptedException {
+        if (steps < 1) {
+            throw new IllegalArgumentException("steps must be at least 1, but is " + steps);
+        }
+        Map<MemberId, String> names = members.keySet().stream().collect(Collectors.toMap(this::id, name -> name));
+        Verdict verdict = relay.nemesis().orElseThrow().run(new NemesisOptions(seed, steps, TIMEOUT), names);
+        if (verdict.outcome() != Verdict.Outcome.PASSED) {
+            throw new AssertionError(verdict.report());
+        }
+        return verdict.report();
+    }
+
+    /**
      * Returns the leader of the highest observed term, waiting for one if necessary.
      *
      * @throws AssertionError if no leader is observed within a minute
@@ -284,6 +307,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
 
     @Override
     public void beforeAll(ExtensionContext context) {
+        relay.nemesis().orElseThrow().startTrace();
         relay.start();
     }
 

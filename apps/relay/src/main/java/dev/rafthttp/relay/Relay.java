@@ -9,6 +9,7 @@ import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.admin.config.Storage;
 import dev.rafthttp.admin.http.ServiceThreads;
+import dev.rafthttp.admin.nemesis.Nemesis;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
@@ -188,6 +189,11 @@ public final class Relay implements Service {
     /** Removes all fault injection rules. */
     public void endFaults() {
         instruments.faults().orElseThrow().clear();
+    }
+
+    /** Returns the nemesis, or empty unless this relay serves all members with faults and safety checking enabled. */
+    public Optional<Nemesis> nemesis() {
+        return instruments.nemesis();
     }
 
     /** Returns the safety violations found so far, or empty if safety checking is disabled. */

@@ -13,19 +13,20 @@ import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.MemberProxy;
+import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Removal;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.traffic.DirectionCounts;
 import dev.rafthttp.relay.traffic.MemberPair;
 import dev.rafthttp.relay.traffic.Traffic;
 import io.prometheus.metrics.model.registry.Collector;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 
 /** Supplies the relay's status and metrics to the admin API. Thread-safe. */
 final class RelayStatus implements AdminApi.Subject {
@@ -137,6 +138,11 @@ final class RelayStatus implements AdminApi.Subject {
     }
 
     @Override
+    public Map<MemberId, String> names() {
+        return membership.all().stream().collect(Collectors.toMap(RelayMember::id, RelayMember::name));
+    }
+
+    @Override
     public Optional<MemberId> named(String name) {
         return membership.findByName(name);
     }
@@ -179,8 +185,7 @@ final class RelayStatus implements AdminApi.Subject {
     }
 
     private List<Problem> problems(RaftStatus raft, List<Unrouted> withoutRoute, List<TlsStatus> tls) {
-        Map<MemberId, String> names = new HashMap<>();
-        membership.all().forEach(member -> names.put(member.id(), member.name()));
+        Map<MemberId, String> names = names();
         Diagnosis diagnosis = new Diagnosis(member -> names.getOrDefault(member, member.toString()));
         withoutRoute.forEach(member -> diagnosis.unrouted(member.id(), member.name(), member.reason()));
         diagnosis.tls(tls);

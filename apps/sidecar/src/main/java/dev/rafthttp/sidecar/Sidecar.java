@@ -1,9 +1,11 @@
 package dev.rafthttp.sidecar;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.api.AdminApi;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.http.ServiceThreads;
@@ -24,6 +26,7 @@ import dev.rafthttp.sidecar.session.Attachment;
 import dev.rafthttp.sidecar.session.Incoming;
 import dev.rafthttp.sidecar.session.Outgoing;
 import dev.rafthttp.sidecar.session.OutgoingSnapshots;
+import dev.rafthttp.sidecar.session.PeerLimits;
 import dev.rafthttp.sidecar.session.SessionApi;
 import dev.rafthttp.sidecar.session.SessionThreads;
 import dev.rafthttp.spi.FileSnapshotStore;
@@ -71,12 +74,23 @@ public final class Sidecar implements Service {
 
     /** @param clock the nanosecond time source by which sessions expire */
     Sidecar(SidecarOptions options, LongSupplier clock) {
+        this(options, clock, Optional.empty());
+    }
+
+    /** @param shared the instruments of all members, which see each message once, at its sender */
+    Sidecar(SidecarOptions options, Instruments shared) {
+        this(options, System::nanoTime, Optional.of(shared));
+    }
+
+    private Sidecar(SidecarOptions options, LongSupplier clock, Optional<Instruments> shared) {
         this.options = options;
         SidecarOptions.Cluster cluster = options.cluster();
         MemberId member = options.member();
         names = new MemberNames(cluster.names());
         directories = new Directories("the sidecar for member " + member);
-        Instruments instruments = Instruments.of(options.experiment(), Optional.of(member));
+        Instruments own =
+                Instruments.of(shared.isEmpty() ? options.experiment() : Experiment.NONE, Optional.of(member));
+        Instruments instruments = shared.orElse(own);
         NodeEvents events = new NodeEvents(
                 instruments.events(),
                 member,
@@ -85,6 +99,7 @@ public final class Sidecar implements Service {
         SendFailures failures = new SendFailures(System::nanoTime);
         SnapshotEvents progress = new SnapshotEvents(instruments.events(), names, failures);
         SessionThreads sessionThreads = new SessionThreads(threads.pool(), scheduler);
+        PeerLimits peerLimits = new PeerLimits();
         int maxMessageBytes = options.transport().maxMessageBytes();
         try {
             StagingDirectory snapshots = new StagingDirectory(new FileSnapshotStore(
@@ -94,6 +109,7 @@ public final class Sidecar implements Service {
                     .listener(instruments.metrics().of(member))
                     .listener(callback)
                     .listener(failures)
+                    .listener(peerLimits)
                     .listener(instruments.raft().linksOf(member))
                     .listener(progress)
                     .build(callback);
@@ -106,12 +122,12 @@ public final class Sidecar implements Service {
                     cluster.dialect(),
                     options.transport().encoding().checksums(),
                     instruments.raft()::voters);
-            Outgoing outgoing =
-                    new Outgoing(member, peers, internals, instruments, maxMessageBytes, (message, reason, error) -> {
+            Outgoing outgoing = new Outgoing(
+                    member, peers, internals, instruments, maxMessageBytes, peerLimits, (message, reason, error) -> {
                         events.unsent(message, reason, error);
                         node().attachment().reportLoss(message.to(), message.group(), reason, error);
                     });
-            Incoming incoming = new Incoming(member, instruments, internals, peers);
+            Incoming incoming = new Incoming(member, own, internals, peers);
             Attachment attachment = new Attachment(internals, peers, outgoing, incoming, sessionThreads, clock);
             node = new NodeCallback.Node(
                     peers, attachment, new OutgoingSnapshots(internals, outgoing, snapshots, progress, sessionThreads));
@@ -208,6 +224,10 @@ public final class Sidecar implements Service {
     @Override
     public boolean isAttached() {
         return node.attachment().isAttached();
+    }
+
+    TransportStatus transportStatus() {
+        return transport.status();
     }
 
     @Override

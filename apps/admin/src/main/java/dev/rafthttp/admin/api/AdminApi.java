@@ -18,6 +18,7 @@ import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.http.SnapshotRateApi;
 import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.admin.metrics.MetricsApi;
+import dev.rafthttp.admin.nemesis.NemesisApi;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.admin.tap.Tap;
 import io.prometheus.metrics.model.registry.Collector;
@@ -40,6 +41,7 @@ public final class AdminApi implements AutoCloseable {
     private final Subject subject;
     private final EventsApi events;
     private final FaultsApi faults;
+    private final NemesisApi nemesis;
     private final MetricsApi metrics;
     private final Health health;
     private final ApiServer server;
@@ -69,6 +71,9 @@ public final class AdminApi implements AutoCloseable {
         /** Returns the reason why the service is not ready, if any. Shutdown is reported separately. */
         Optional<String> notReady();
 
+        /** Returns the names of the members that have one. */
+        Map<MemberId, String> names();
+
         /**
          * Looks up a member by name.
          *
@@ -97,6 +102,7 @@ public final class AdminApi implements AutoCloseable {
         this.subject = subject;
         events = new EventsApi(instruments.events());
         faults = new FaultsApi(instruments.faults(), subject::named);
+        nemesis = new NemesisApi(instruments.nemesis(), subject::names);
         List<Collector> collectors = new ArrayList<>(subject.metrics());
         collectors.addAll(Collectors.memory());
         collectors.add(Collectors.certificateExpiry(this::tls));
@@ -142,6 +148,7 @@ public final class AdminApi implements AutoCloseable {
     public void detach() {
         health.close();
         events.close();
+        nemesis.close();
         instruments.faults().ifPresent(FaultInjector::close);
     }
 
@@ -171,6 +178,7 @@ public final class AdminApi implements AutoCloseable {
                 case EventsApi.PATH -> events.handle(request, response, callback);
                 case Tap.PATH -> instruments.tap().handle(request, response, callback);
                 case FaultsApi.PATH -> faults.handle(request, response, callback);
+                case NemesisApi.PATH -> nemesis.handle(request, response, callback);
                 case SafetyWatch.PATH -> instruments.safety().handle(request, response, callback);
                 case MetricsApi.PATH -> metrics.handle(request, response, callback);
                 case "/version" -> Json.get(request, response, callback, versions);

@@ -5,6 +5,7 @@ import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.admin.nemesis.Nemesis;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.admin.tap.Tap;
@@ -17,6 +18,7 @@ import java.util.function.Consumer;
  *
  * @param tap the message tap, which also feeds the safety checker
  * @param faults the fault injector, or empty if fault injection is disabled
+ * @param nemesis present if faults and safety checking are enabled, and the process sees all members
  */
 public record Instruments(
         EventLog events,
@@ -24,12 +26,13 @@ public record Instruments(
         Tap tap,
         RaftObserver raft,
         PrometheusMetrics metrics,
-        Optional<FaultInjector> faults) {
+        Optional<FaultInjector> faults,
+        Optional<Nemesis> nemesis) {
 
     /**
      * Creates the instruments for a sidecar or relay.
      *
-     * @param self the local member, or empty if the process is a relay for all members
+     * @param self the local member, or empty if the process serves all members
      */
     public static Instruments of(Experiment experiment, Optional<MemberId> self) {
         return of(experiment, self, any -> {});
@@ -43,12 +46,20 @@ public record Instruments(
     public static Instruments of(Experiment experiment, Optional<MemberId> self, Consumer<RoutedMessage> observer) {
         EventLog events = new EventLog();
         SafetyWatch safety = new SafetyWatch(experiment, events);
+        RaftObserver raft = new RaftObserver(self);
+        Optional<FaultInjector> faults =
+                experiment.injectsFaults() ? Optional.of(new FaultInjector()) : Optional.empty();
+        Optional<Nemesis> nemesis = faults.filter(any -> self.isEmpty() && experiment.checksSafety())
+                .map(injector -> new Nemesis(injector, safety, raft));
+        Consumer<RoutedMessage> observers =
+                nemesis.map(present -> observer.andThen(present::observe)).orElse(observer);
         return new Instruments(
                 events,
                 safety,
-                new Tap(observer.andThen(safety::observe)),
-                new RaftObserver(self),
+                new Tap(observers.andThen(safety::observe)),
+                raft,
                 new PrometheusMetrics(),
-                experiment.injectsFaults() ? Optional.of(new FaultInjector()) : Optional.empty());
+                faults,
+                nemesis);
     }
 }

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * losing events. After a longer disconnect, the reader is told how many events it missed. Events are stored in separate
  * {@link Buffer}s, so that frequent events do not evict rare ones.
  *
- * <p>Thread-safe. The listener is invoked without holding the lock.
+ * <p>Thread-safe. Listeners are invoked without holding the lock.
  */
 public final class EventLog {
     /** Default buffer capacity, which is enough to hold several hours of peer connection events. */
@@ -46,7 +47,7 @@ public final class EventLog {
     private Position end = Position.START;
     private final Map<String, Event> announced = new LinkedHashMap<>();
 
-    private volatile Runnable listener = () -> {};
+    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
     /**
      * A reader's cursor between two events.
@@ -190,7 +191,7 @@ public final class EventLog {
     }
 
     void signalReaders() {
-        listener.run();
+        listeners.forEach(Runnable::run);
     }
 
     /** Announces that the process will shut down within the grace period. */
@@ -198,9 +199,9 @@ public final class EventLog {
         newBuffer(1).announce("draining", new Draining(grace.toMillis() / 1000.0));
     }
 
-    /** Sets the listener to run after each event is added. It runs on the adding thread and must not block. */
-    void listener(Runnable newListener) {
-        listener = newListener;
+    /** Adds a listener to run after each event is added. It runs on the adding thread and must not block. */
+    void listener(Runnable listener) {
+        listeners.add(listener);
     }
 
     /** Returns the position after the latest event. */

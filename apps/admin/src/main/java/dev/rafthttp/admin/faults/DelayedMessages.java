@@ -3,12 +3,14 @@ package dev.rafthttp.admin.faults;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.raftpb.Message;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -29,14 +31,22 @@ final class DelayedMessages implements AutoCloseable {
     private final AtomicLong bytes = new AtomicLong();
     private final MemoryBudget budget = MemoryBudget.ofProcess();
 
-    /** The sizes of the messages that are not yet due, so that {@link #close} can release their memory. */
-    private final Map<Object, Long> waiting = new ConcurrentHashMap<>();
+    /** The messages that are not yet due, in the order of their arrival. */
+    private final Map<Long, Waiting> waiting = new ConcurrentSkipListMap<>();
 
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
+    private final AtomicLong nextKey = new AtomicLong();
+
+    private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, task -> {
         Thread thread = new Thread(task, "faults");
         thread.setDaemon(true);
         return thread;
     });
+
+    private record Waiting(long size, Supplier<CompletionStage<Void>> sender, CompletableFuture<Future<?>> task) {}
+
+    DelayedMessages() {
+        timer.setRemoveOnCancelPolicy(true);
+    }
 
     /**
      * Schedules a message to be sent after a delay.
@@ -53,17 +63,11 @@ final class DelayedMessages implements AutoCloseable {
             return false;
         }
         budget.enforce(size);
-        Object key = new Object();
-        waiting.put(key, size);
+        Long key = nextKey.getAndIncrement();
+        Waiting delayed = new Waiting(size, sender, new CompletableFuture<>());
+        waiting.put(key, delayed);
         try {
-            timer.schedule(
-                    () -> {
-                        if (waiting.remove(key) != null) {
-                            send(size, sender);
-                        }
-                    },
-                    nanos,
-                    TimeUnit.NANOSECONDS);
+            delayed.task.complete(timer.schedule(() -> send(key), nanos, TimeUnit.NANOSECONDS));
             return true;
         } catch (RejectedExecutionException closed) {
             cancel(key);
@@ -71,19 +75,29 @@ final class DelayedMessages implements AutoCloseable {
         }
     }
 
-    private void send(long size, Supplier<CompletionStage<Void>> sender) {
+    /** Sends all waiting messages on this thread, oldest first. */
+    void sendAll() {
+        List.copyOf(waiting.keySet()).forEach(this::send);
+    }
+
+    private void send(Long key) {
+        Waiting due = waiting.remove(key);
+        if (due == null) {
+            return;
+        }
+        var unused = due.task.thenAccept(task -> task.cancel(false));
         try {
-            var ignored = sender.get().whenComplete((sent, failure) -> release(size));
+            var ignored = due.sender.get().whenComplete((sent, failure) -> release(due.size));
         } catch (RuntimeException | Error e) {
-            release(size);
+            release(due.size);
             LOG.error("failed to send a delayed message", e);
         }
     }
 
-    private void cancel(Object key) {
-        Long size = waiting.remove(key);
-        if (size != null) {
-            release(size);
+    private void cancel(Long key) {
+        Waiting canceled = waiting.remove(key);
+        if (canceled != null) {
+            release(canceled.size);
         }
     }
 

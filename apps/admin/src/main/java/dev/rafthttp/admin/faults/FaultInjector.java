@@ -81,6 +81,11 @@ public final class FaultInjector implements AutoCloseable {
         set(FaultPlan.NONE);
     }
 
+    /** Sends all delayed messages now, on this thread. */
+    public void releaseDelayed() {
+        delayed.sendAll();
+    }
+
     /** Replaces all rules. Messages that are already delayed are unaffected. */
     synchronized void set(FaultPlan plan) {
         active = Active.NONE.with(plan);

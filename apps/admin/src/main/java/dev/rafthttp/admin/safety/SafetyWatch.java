@@ -46,6 +46,8 @@ public final class SafetyWatch {
     private final EventLog.Buffer events;
     private final Map<SafetyProperty, LongAdder> counts = new EnumMap<>(SafetyProperty.class);
 
+    private volatile boolean hasViolation;
+
     /**
      * @param experiment determines whether safety checking is enabled
      * @param log receives the violation events
@@ -69,7 +71,13 @@ public final class SafetyWatch {
         }
     }
 
+    /** Returns whether the {@link #report} has a violation. Does not lock. */
+    public boolean hasViolation() {
+        return hasViolation;
+    }
+
     private void violated(SafetyViolation violation) {
+        hasViolation = true;
         LOG.error(
                 "{} violated: {}; first: {}; second: {}",
                 violation.property().label(),
@@ -119,6 +127,7 @@ public final class SafetyWatch {
                     HttpStatus.FORBIDDEN_403,
                     Json.errorOf("safety checking is disabled; restart with " + Experiment.CHECK_SAFETY));
         } else if (HttpMethod.DELETE.is(request.getMethod())) {
+            hasViolation = false;
             checker.get().forget();
             response.setStatus(HttpStatus.NO_CONTENT_204);
             callback.succeeded();

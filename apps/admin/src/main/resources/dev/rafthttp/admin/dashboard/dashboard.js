@@ -261,7 +261,7 @@ async function refresh() {
     snapshots.clear();
   }
   cluster = clusterOf(status);
-  const self = { sidecar: `Sidecar for ${cluster.nameOf(cluster.self)}`, relay: "Relay" }[cluster.form];
+  const self = { sidecar: `Sidecar for ${cluster.nameOf(cluster.self)}`, relay: "Relay", "test-cluster": "Test cluster" }[cluster.form];
   write($("who"), `${self} · cluster ${status.cluster}`);
 }
 

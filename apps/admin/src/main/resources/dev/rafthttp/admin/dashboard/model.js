@@ -109,9 +109,18 @@ function ofRelay(status) {
   };
 }
 
+function ofTestCluster(status) {
+  return {
+    form: status.form,
+    self: null,
+    names: new Map(status.members.map((member) => [member.id, member.name])),
+    links: status.members.flatMap((member) => member.peers.map((peer) => link(member.id, peer, null))),
+  };
+}
+
 /** Builds the cluster model from a status document, with a summary state for each member and link. */
 export function clusterOf(status) {
-  const cluster = status.proxies ? ofRelay(status) : ofSidecar(status);
+  const cluster = status.proxies ? ofRelay(status) : status.members ? ofTestCluster(status) : ofSidecar(status);
   cluster.raft = status.raft;
   cluster.problems = status.problems;
   cluster.nameOf = (id) => cluster.names.get(id) || id;

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The subset of the {@code GET /v1/status} response that the command uses. Component names match the JSON fields. Only
- * a sidecar returns {@code member} and {@code peers}; only a relay returns {@code directions}.
+ * a sidecar returns {@code member} and {@code peers}; only a relay returns {@code directions}; and only a test
+ * cluster's {@code members} have peers.
  */
 record Status(
         String cluster,
@@ -16,7 +17,10 @@ record Status(
         @Nullable String member,
         @Nullable List<Peer> peers,
         @Nullable String local,
-        @Nullable List<Direction> directions) {
+        @Nullable List<Direction> directions,
+        @Nullable List<Member> members) {
+
+    record Member(@Nullable List<Peer> peers) {}
 
     record Raft(
             String state,

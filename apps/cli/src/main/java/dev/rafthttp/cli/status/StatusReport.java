@@ -86,6 +86,9 @@ final class StatusReport {
         if (status.member() != null) {
             return "the sidecar for member " + name(status.member());
         }
+        if (status.directions() == null) {
+            return "the test cluster";
+        }
         return status.local() == null
                 ? "the relay in front of all members"
                 : "the relay for member " + name(status.local());
@@ -129,7 +132,9 @@ final class StatusReport {
 
     private Stream<Lane> trafficTo(String id) {
         return Stream.concat(
-                streamOf(status.peers())
+                Stream.concat(
+                                streamOf(status.peers()),
+                                streamOf(status.members()).flatMap(each -> streamOf(each.peers())))
                         .filter(peer -> peer.id().equals(id))
                         .flatMap(peer -> peer.lanes().values().stream()),
                 streamOf(status.directions())

@@ -57,6 +57,10 @@ public final class MemberNames {
                 : escaped.substring(0, escaped.offsetByCodePoints(0, MAX_CHARACTERS - 1)) + "…";
     }
 
+    public Map<MemberId, String> all() {
+        return Map.copyOf(names);
+    }
+
     public Optional<String> find(MemberId id) {
         return Optional.ofNullable(names.get(id));
     }

@@ -1,0 +1,99 @@
+package dev.rafthttp.system.clients;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.junit.RaftRelay;
+import dev.rafthttp.kvstore.kv.KvNode;
+import dev.rafthttp.kvstore.kv.RaftGroup;
+import dev.rafthttp.microraft.PeerLink;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the nemesis through the JUnit extension. Correct implementations of Raft must cause no alarm. */
+@Tag("nodes")
+@Timeout(value = 15, unit = MINUTES)
+class RelayNemesisIT {
+    private static <T> void runWhileWriting(RaftRelay relay, List<T> members, Consumer<T> write) throws Exception {
+        ScheduledExecutorService writer = Executors.newSingleThreadScheduledExecutor();
+        try {
+            var writes = writer.scheduleWithFixedDelay(() -> members.forEach(write), 0, 100, MILLISECONDS);
+
+            System.out.println(relay.runNemesis(StoreCluster.NEMESIS_STEPS));
+
+            assertThat(writes.isDone()).as("the writer has failed").isFalse();
+        } finally {
+            writer.shutdownNow();
+        }
+    }
+
+    @Nested
+    class Etcd {
+        @RegisterExtension
+        static final RaftRelay RELAY = RaftRelay.between("a", "b", "c");
+
+        @Test
+        void shouldRaiseNoAlarm(@TempDir Path directory) throws Exception {
+            HttpClient http =
+                    HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+            List<Process> processes = new ArrayList<>();
+            for (String member : RELAY.members()) {
+                processes.add(RELAY.startEtcd(member, directory));
+            }
+
+            runWhileWriting(RELAY, RELAY.members(), member -> {
+                HttpRequest put = HttpRequest.newBuilder(RELAY.client(member).resolve("/v3/kv/put"))
+                        .POST(BodyPublishers.ofString("{\"key\": \"aw==\", \"value\": \"dg==\"}"))
+                        .timeout(Duration.ofSeconds(2))
+                        .build();
+                var unused = http.sendAsync(put, BodyHandlers.discarding());
+            });
+
+            // They must not write to the directory while it is deleted.
+            processes.forEach(process -> process.destroyForcibly().onExit().join());
+        }
+    }
+
+    @Nested
+    class MicroRaft {
+        @RegisterExtension
+        static final RaftRelay RELAY = RaftRelay.between("a", "b", "c");
+
+        @Test
+        void shouldRaiseNoAlarm() throws Exception {
+            RaftGroup group = RaftGroup.of(RELAY.cluster(), RELAY.ids());
+            List<KvNode> nodes = RELAY.members().stream()
+                    .map(name -> KvNode.inMemory(
+                            group,
+                            RELAY.id(name),
+                            member -> member.link(callback -> PeerLink.of(RELAY.transport(name, callback)))))
+                    .toList();
+            try {
+                nodes.forEach(KvNode::start);
+
+                runWhileWriting(RELAY, nodes, node -> {
+                    var unused = node.put("key", ByteString.copyFromUtf8("value"));
+                });
+            } finally {
+                nodes.forEach(KvNode::close);
+            }
+        }
+    }
+}
