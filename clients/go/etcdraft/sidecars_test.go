@@ -1,6 +1,6 @@
 //go:build sidecars
 
-// These tests start real sidecars with the command in RAFTHTTP, which has one word per line. GoClientIT runs them.
+// These tests need TLS, a Unix socket and signals, so they start a process for each sidecar. GoClientIT runs them.
 
 package etcdraft
 
@@ -186,10 +186,10 @@ func TestWithSidecars(t *testing.T) {
 }
 
 func startSidecar(t *testing.T, config sidecar.Config, options ...string) *os.Process {
-	words := append(strings.Split(os.Getenv("RAFTHTTP"), "\n"), "sidecar", "--cluster-id=1",
+	words := []string{"sidecar", "--cluster-id=1",
 		fmt.Sprint("--member-id=", config.Member), fmt.Sprint("--peer=", config.Member, "=", config.Peers[config.Member-1].URLs[0]),
-		"--listen-node="+config.URL, "--snapshot-dir="+t.TempDir())
-	command := exec.Command(words[0], append(words[1:], options...)...)
+		"--listen-node=" + config.URL, "--snapshot-dir=" + t.TempDir()}
+	command := exec.Command(os.Getenv("RAFTHTTP"), append(words, options...)...)
 	command.Stdout, command.Stderr = t.Output(), t.Output()
 	check(t, command.Start())
 	t.Cleanup(func() { command.Process.Kill(); command.Wait() })

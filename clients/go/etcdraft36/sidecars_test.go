@@ -1,16 +1,11 @@
 //go:build sidecars
 
-// Each test needs new sidecars for members 1 and 2 of cluster 1, at the URLs in SIDECAR_1 and SIDECAR_2. EtcdRaft36IT
-// starts them.
-
 package etcdraft36
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"log"
-	"os"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -19,6 +14,7 @@ import (
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"rafthttp.dev/sidecar"
+	"rafthttp.dev/sidecar/sidecartest"
 )
 
 const (
@@ -102,12 +98,12 @@ type groups struct {
 	hasDropped     atomic.Bool
 }
 
-func startGroups(t *testing.T, member uint64) *groups {
-	g := &groups{replicas: map[uint64]*replica{1: newReplica(t, member), 2: newReplica(t, member)}}
+func startGroups(t *testing.T, member sidecartest.Member) *groups {
+	g := &groups{replicas: map[uint64]*replica{1: newReplica(t, member.ID), 2: newReplica(t, member.ID)}}
 	g.mailboxes = map[uint64]chan raftpb.Message{1: make(chan raftpb.Message, 256), 2: make(chan raftpb.Message, 256)}
 	ctx, cancel := context.WithCancel(context.Background())
 	t.Cleanup(cancel)
-	client, err := StartGroups(configOf(member), g)
+	client, err := StartGroups(member.Config, g)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -168,8 +164,9 @@ func (g *groups) ReportSnapshot(e Envelope, err error) {
 
 func TestRaftReplicatesWithoutGroups(t *testing.T) {
 	leader, follower := newReplica(t, 1), newReplica(t, 2)
-	for member, r := range map[uint64]*replica{1: leader, 2: follower} {
-		client, err := Start(configOf(member), r)
+	cluster := sidecartest.Start(t, "1", "2")
+	for i, r := range []*replica{leader, follower} {
+		client, err := Start(cluster.Members[i].Config, r)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -184,7 +181,8 @@ func TestRaftReplicatesWithoutGroups(t *testing.T) {
 }
 
 func TestRaftRecoversDroppedMessagesAfterGroupStall(t *testing.T) {
-	leader, follower := startGroups(t, 1), startGroups(t, 2)
+	cluster := sidecartest.Start(t, "1", "2")
+	leader, follower := startGroups(t, cluster.Members[0]), startGroups(t, cluster.Members[1])
 	for _, r := range leader.replicas {
 		r.elect(t)
 	}
@@ -206,10 +204,6 @@ func TestRaftRecoversDroppedMessagesAfterGroupStall(t *testing.T) {
 	resume()
 
 	await(t, "the stalled group's entries", func() bool { return follower.replicas[1].applied.Load() == proposed })
-}
-
-func configOf(member uint64) sidecar.Config {
-	return sidecar.Config{URL: os.Getenv(fmt.Sprint("SIDECAR_", member)), Member: member, Cluster: 1}
 }
 
 func check(t *testing.T, err error) {

@@ -1,6 +1,6 @@
 //go:build sidecars
 
-// These tests start real sidecars with the command in RAFTHTTP, which has one word per line. GoClientIT runs them.
+// These tests kill single sidecars and read their status, so they start a process for each. GoClientIT runs them.
 
 package hashicorpraft
 
@@ -51,9 +51,9 @@ type server struct {
 
 func newServer(t *testing.T, id raft.ServerID, options ...string) *server {
 	s := &server{id: id, address: raft.ServerAddress(freeAddress(t)), api: "http://" + freeAddress(t)}
-	s.command = append(strings.Split(os.Getenv("RAFTHTTP"), "\n"), "sidecar", "--cluster-id=1", "--member-id="+s.hex(),
-		fmt.Sprintf("--peer=%s=http://%s", s.hex(), s.address), "--listen-node="+s.api, "--snapshot-dir="+t.TempDir(),
-		"--check-safety", "--enable-faults", "--peer-unreachable-timeout=5s")
+	s.command = []string{os.Getenv("RAFTHTTP"), "sidecar", "--cluster-id=1", "--member-id=" + s.hex(),
+		fmt.Sprintf("--peer=%s=http://%s", s.hex(), s.address), "--listen-node=" + s.api, "--snapshot-dir=" + t.TempDir(),
+		"--check-safety", "--enable-faults", "--peer-unreachable-timeout=5s"}
 	s.command = append(s.command, options...)
 	s.startSidecar(t)
 	t.Cleanup(s.killSidecar)

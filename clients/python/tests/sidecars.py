@@ -2,7 +2,6 @@
 
 import asyncio
 import hashlib
-import json
 import os
 import socket
 import subprocess
@@ -13,8 +12,7 @@ from typing import Any
 from rafthttp_sidecar import Client, Handler, Loss, Message, Snapshot
 from rafthttp_sidecar import session_pb2 as pb
 
-# The command that runs rafthttp, as a JSON array.
-RAFTHTTP = json.loads(os.environ.get("SIDECAR_LAUNCHER", "null")) or [Path(__file__).parents[3] / "bin/rafthttp"]
+RAFTHTTP = os.environ.setdefault("RAFTHTTP", str(Path(__file__).parents[3] / "bin/rafthttp"))
 CLUSTER = 1
 TIMEOUT_SECONDS = 120
 APP, SNAP, HEARTBEAT = 3, 7, 8
@@ -55,11 +53,11 @@ async def until(condition: Callable[[], object], step: Callable[[], object] = la
 
 
 class Sidecar:
-    """A sidecar process whose options name no other member."""
+    """A sidecar in a process of its own, for tests that need TLS, a Unix socket or a signal. It has no peers."""
 
     def __init__(self, directory: Path, member: int, url: str, *options: str) -> None:
         self.member, self.url, self.peer_url = member, url, f"http://127.0.0.1:{free_port()}"
-        self._command = [*RAFTHTTP, "sidecar", f"--member-id={member:x}", f"--cluster-id={CLUSTER:x}",
+        self._command = [RAFTHTTP, "sidecar", f"--member-id={member:x}", f"--cluster-id={CLUSTER:x}",
                          f"--peer={member:x}={self.peer_url}", f"--listen-node={url}",
                          f"--snapshot-dir={directory}/snapshots-{member}", *options]
         self.start()

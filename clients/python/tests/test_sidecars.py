@@ -154,8 +154,11 @@ class SidecarsTest(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(self.a.events, [])
 
     async def test_should_follow_membership_changes(self) -> None:
-        await self.a.client.forget_peer(B)
-        self.a.client.send(raft_message(HEARTBEAT, A, B))
+        # C is not running. B would return at once, as a remote.
+        await self.a.client.add_peer(Peer(C, [f"http://127.0.0.1:{free_port()}"]))
+        self.a.client.forget_peer(B)
+        await self.a.client.forget_peer(C)
+        self.a.client.send(raft_message(HEARTBEAT, A, C))
         await until(lambda: self.a.lost("unknown_peer"))
 
         with self.assertRaisesRegex(SidecarError, "ftp"):

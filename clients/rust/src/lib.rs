@@ -21,6 +21,8 @@ mod session;
 mod snapshot;
 mod state;
 mod system;
+#[cfg(feature = "testing")]
+pub mod testing;
 mod throttle;
 #[cfg(feature = "tls")]
 mod tls;

@@ -12,6 +12,8 @@ mod raft_rs;
 #[cfg(all(feature = "raft-rs", feature = "tls"))]
 mod real_sidecars;
 mod session;
+#[cfg(feature = "testing")]
+mod testing;
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Tests the openraft adapter with real sidecars. SIDECAR_COMMAND is the `rafthttp` command, one word per line.
+//! Tests the openraft adapter with real sidecars. RAFTHTTP is the path of the `rafthttp` executable.
 #![cfg(all(unix, feature = "openraft"))]
 
 mod calls;

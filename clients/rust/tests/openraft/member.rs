@@ -1,4 +1,4 @@
-//! A node in this process with a sidecar process.
+//! A node in this process with a sidecar process, which tests restart and whose own status they read.
 
 use std::collections::BTreeMap;
 use std::env;
@@ -26,9 +26,8 @@ use crate::memory::{Data, Memory};
 use crate::{Types, soon, until};
 
 pub fn rafthttp() -> Command {
-    let words = env::var("SIDECAR_COMMAND").expect("SIDECAR_COMMAND is not set");
-    let mut command = Command::new(words.lines().next().unwrap());
-    command.args(words.lines().skip(1)).kill_on_drop(true);
+    let mut command = Command::new(env::var("RAFTHTTP").expect("RAFTHTTP is not set"));
+    command.kill_on_drop(true);
     command
 }
 

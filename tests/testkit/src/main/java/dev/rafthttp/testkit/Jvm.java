@@ -1,7 +1,10 @@
 package dev.rafthttp.testkit;
 
 import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -39,6 +42,17 @@ public final class Jvm {
     /** Like {@link #rafthttp(List, List)}, but without additional JVM options. */
     public static Command rafthttp(List<String> arguments) {
         return rafthttp(List.of(), arguments);
+    }
+
+    /** Writes an executable that runs {@link #rafthttp(List, List)} with its arguments and {@code JAVA_OPTS}. */
+    public static Path launcher(Path directory, List<String> options) throws IOException {
+        String arguments = rafthttp(options, List.of()).words().stream()
+                .skip(1)
+                .map(word -> "'" + word + "'")
+                .collect(Collectors.joining(" "));
+        String script = "#!/bin/sh\nexec '%s' $JAVA_OPTS %s \"$@\"\n".formatted(JAVA, arguments);
+        Path file = Files.writeString(directory.toAbsolutePath().resolve("rafthttp"), script);
+        return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
     }
 
     /** Returns the current class path without test classes. */

@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.testkit.Toolchains;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -36,16 +39,21 @@ class GoClientIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"clients/go/etcdraft", "clients/go/hashicorpraft"})
+    @ValueSource(
+            strings = {
+                "clients/go/sidecartest",
+                "clients/go/etcdraft",
+                "clients/go/etcdraft36",
+                "clients/go/hashicorpraft"
+            })
     @Tag("nodes")
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
-    void shouldPassGoTestsWithRealSidecars(String module) {
-        List<String> rafthttp = Jvm.rafthttp(List.of("-Xmx128m"), List.of()).words();
-
+    void shouldPassGoTestsWithRealSidecars(String module, @TempDir Path directory) throws IOException {
         String output = Toolchains.go(module, "test", "-vet=all", "-tags=sidecars", "-count=1", "-v")
-                .env("RAFTHTTP", String.join("\n", rafthttp))
+                .env("RAFTHTTP", Jvm.launcher(directory, List.of("-Xmx128m")))
                 .check();
 
-        assertThat(output).contains("--- PASS: TestWithSidecars ");
+        assertThat(output)
+                .containsPattern("--- PASS: Test(WithSidecars|IsolatesAndHeals|RaftReplicatesWithoutGroups) ");
     }
 }

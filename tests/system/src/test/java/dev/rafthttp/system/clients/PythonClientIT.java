@@ -3,10 +3,10 @@ package dev.rafthttp.system.clients;
 import static dev.rafthttp.system.clients.VirtualEnvironment.CLIENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.gson.Gson;
 import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.Jvm;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -31,15 +31,14 @@ class PythonClientIT {
     }
 
     @Test
-    void shouldPassItsTests() {
+    void shouldPassItsTests() throws IOException {
         // Without the C2 compiler's intrinsics, sending the large snapshot over TLS takes minutes.
-        List<String> rafthttp = Jvm.rafthttp(List.of("-Xmx128m", "-XX:TieredStopAtLevel=4"), List.of())
-                .words();
+        Path rafthttp = Jvm.launcher(directory, List.of("-Xmx128m", "-XX:TieredStopAtLevel=4"));
 
         Command.Result result = environment
                 .python("-m", "unittest", "discover", "--verbose", "--start-directory", CLIENT.resolve("tests"))
                 .in(directory)
-                .env("SIDECAR_LAUNCHER", new Gson().toJson(rafthttp))
+                .env("RAFTHTTP", rafthttp)
                 .run();
 
         assertThat(result.status()).as(result::output).isZero();

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class RustClientIT {
     private static final String CRATE = "clients/rust";
-    private static final String FEATURES = "--features=openraft,protobuf-codec,tls";
+    private static final String FEATURES = "--features=openraft,protobuf-codec,testing,tls";
 
     private final List<String> peers = List.of("--peer=1=" + FreeUrls.next(), "--peer=2=" + FreeUrls.next());
 
@@ -61,6 +61,8 @@ class RustClientIT {
                         "--node-token-file=" + token);
                 ChildProcess second = start("2", "--listen-node=" + socket, "--check-safety")) {
             cargo("test", FEATURES, "--test=client", "--", "--ignored", "--test-threads=1")
+                    .env("RAFTHTTP", Jvm.launcher(directory, List.of()))
+                    .env("JAVA_OPTS", "-Djava.io.tmpdir=" + directory.toAbsolutePath())
                     .env("SIDECAR_1", node)
                     .env("SIDECAR_2", socket)
                     .env("SIDECAR_2_PID", second.pid())
@@ -74,11 +76,10 @@ class RustClientIT {
 
     @Test
     void shouldPassOpenraftTestsWhenSidecarsAreReal() throws Exception {
-        Command rafthttp = Jvm.rafthttp(List.of("-Xmx128m"), List.of());
         cargo("test", FEATURES, "--test=openraft", "--no-run").check();
 
         cargo("test", FEATURES, "--test=openraft", "--", "--ignored", "--test-threads=1")
-                .env("SIDECAR_COMMAND", String.join("\n", rafthttp.words()))
+                .env("RAFTHTTP", Jvm.launcher(directory, List.of("-Xmx128m")))
                 .timeout(Duration.ofMinutes(12))
                 .check();
     }
