@@ -42,6 +42,7 @@ nav:
       - Library: getting-started/library.md
       - Sidecar: getting-started/sidecar.md
       - Relay: getting-started/relay.md
+      - Find a bug: getting-started/find-a-bug.md
   - Guides:
       - Integrate:
           - guides/library.md

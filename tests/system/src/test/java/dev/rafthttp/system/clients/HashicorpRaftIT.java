@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -42,13 +41,18 @@ class HashicorpRaftIT {
     }
 
     @Test
+    @Timeout(value = 15, unit = TimeUnit.MINUTES)
+    void shouldCauseNoAlarmUnderNemesis() throws Exception {
+        StoreCluster.runNemesis(build(), directory, members);
+    }
+
+    @Test
     void shouldKeepDataWhenClusterSwitchesFromNetworkTransportToSidecars() throws Exception {
         Path program = build();
         for (String id : List.of("1", "2", "3")) {
             members.add(new RaftMember(id, directory));
         }
-        String urls =
-                members.stream().map(each -> each.id() + "=" + each.peers()).collect(Collectors.joining(","));
+        String urls = StoreCluster.urls(members);
         for (RaftMember member : members) {
             member.startNode(program, urls, "--node=tcp");
         }

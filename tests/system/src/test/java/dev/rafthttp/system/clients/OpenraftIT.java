@@ -15,6 +15,11 @@ class OpenraftIT extends RaftStoreChecks {
         return programs.resolve("debug/openraft-store");
     }
 
+    @Override
+    boolean merges() {
+        return false;
+    }
+
     /** A removed node keeps running, because it may return under the same ID. */
     @Override
     void awaitRemoval(RaftMember removed, RaftMember remaining) {

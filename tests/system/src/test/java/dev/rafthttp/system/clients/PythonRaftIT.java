@@ -1,11 +1,19 @@
 package dev.rafthttp.system.clients;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.Jvm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests examples/python-raft. */
 @Tag("nodes")
@@ -18,6 +26,28 @@ class PythonRaftIT extends RaftStoreChecks {
                 "#!/bin/sh\nexec '%s' -B '%s' \"$@\"\n"
                         .formatted(python, Checkout.resolve("examples/python-raft/node.py")));
         return Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwx------"));
+    }
+
+    @Override
+    boolean merges() {
+        return false;
+    }
+
+    @Test
+    @Timeout(value = 15, unit = TimeUnit.MINUTES)
+    void shouldFindPlantedBugs(@TempDir Path directory) throws IOException {
+        String table = VirtualEnvironment.create(directory.resolve("venv"))
+                .python(
+                        Checkout.resolve("tests/planted-bugs/measure.py"),
+                        "--seeds=3",
+                        "--require=2",
+                        "double-vote",
+                        "any-log",
+                        "minority")
+                .env("RAFTHTTP", Jvm.launcher(directory, List.of()))
+                .check();
+
+        assertThat(table).contains("single-vote", "leader-completeness");
     }
 
     @Override

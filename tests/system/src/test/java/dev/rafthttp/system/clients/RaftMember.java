@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.function.Executable;
 
@@ -151,6 +152,18 @@ final class RaftMember implements AutoCloseable {
                 .pollDelay(Duration.ZERO)
                 .until(() -> curl(path).run(), result -> result.status() == 0);
         return JsonParser.parseString(response.stdout()).getAsJsonObject();
+    }
+
+    /** Returns the types of which the sidecar has merged messages. */
+    Stream<String> mergedTypes() {
+        HttpRequest request =
+                HttpRequest.newBuilder(sidecarUrl.resolve("/v1/status")).build();
+        JsonObject merged = JsonParser.parseString(
+                        HTTP.sendAsync(request, BodyHandlers.ofString()).join().body())
+                .getAsJsonObject()
+                .getAsJsonObject("node")
+                .getAsJsonObject("merged");
+        return merged.keySet().stream().filter(type -> merged.get(type).getAsLong() > 0);
     }
 
     /** Starts {@code verify-node} instead of the sidecar. */

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -47,6 +48,11 @@ abstract class RaftStoreChecks {
     /** Returns a substring expected in the {@code verify-node} summary line. */
     String verificationSummary() {
         return ", 0 failed,";
+    }
+
+    /** Returns whether the store's adapter asks the sidecar to merge messages. */
+    boolean merges() {
+        return true;
     }
 
     /** Waits until the removal of the fourth member has taken effect. */
@@ -184,6 +190,26 @@ abstract class RaftStoreChecks {
     }
 
     @Test
+    @Timeout(value = 15, unit = TimeUnit.MINUTES)
+    void shouldCauseNoAlarmUnderNemesis() throws Exception {
+        StoreCluster.runNemesis(program, directory, members);
+    }
+
+    @Test
+    void shouldMergeAppendsAndResponsesUnderLoadOnlyWhenAdapterAsks() throws Exception {
+        StoreCluster.start(program, directory, members);
+        members.forEach(member -> member.requestUntilOk("PUT", "/kv/started", ""));
+
+        try (Writers writers = new Writers(Collections.nCopies(32, leader()))) {
+            await("merged messages").atMost(RaftMember.TIMEOUT).untilAsserted(() -> {
+                writers.awaitProgress();
+                assertThat(members.stream().flatMap(RaftMember::mergedTypes).collect(Collectors.toSet()))
+                        .isEqualTo(merges() ? Set.of("MsgApp", "MsgAppResp") : Set.of());
+            });
+        }
+    }
+
+    @Test
     void shouldServeSimultaneousConnections() throws Throwable {
         RaftMember member = new RaftMember("1", directory);
         members.add(member);
@@ -256,9 +282,7 @@ abstract class RaftStoreChecks {
     }
 
     private String urls() {
-        return members.stream()
-                .map(member -> member.id() + "=" + member.peers())
-                .collect(Collectors.joining(","));
+        return StoreCluster.urls(members);
     }
 
     private RaftMember other(RaftMember member) {
