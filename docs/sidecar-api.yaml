@@ -658,17 +658,6 @@ components:
           properties:
             peer: {$ref: "#/components/schemas/Id"}
             time: {$ref: "#/components/schemas/Time"}
-        - title: peer-slow, peer-recovered
-          type: object
-          required: [peer, score, delayNanos, baselineNanos, lostStreams, time]
-          additionalProperties: false
-          properties:
-            peer: {$ref: "#/components/schemas/Id"}
-            score: {$ref: "#/components/schemas/SlowScore"}
-            delayNanos: {$ref: "#/components/schemas/Count"}
-            baselineNanos: {$ref: "#/components/schemas/Count"}
-            lostStreams: {$ref: "#/components/schemas/Count"}
-            time: {$ref: "#/components/schemas/Time"}
         - title: message-dropped
           type: object
           required: [reason, messages, total, type, from, to, error, time]
@@ -1099,24 +1088,9 @@ components:
           type: object
           required: [msgapp, message, pipeline]
           additionalProperties: {$ref: "#/components/schemas/Lane"}
-        link:
-          description: Message latency to the peer. Absent until there are enough samples.
-          type: object
-          required: [slow, score, delayNanos, baselineNanos, lostStreams]
-          additionalProperties: false
-          properties:
-            slow:
-              type: boolean
-            score: {$ref: "#/components/schemas/SlowScore"}
-            delayNanos:
-              description: The current latency.
-              $ref: "#/components/schemas/Count"
-            baselineNanos:
-              description: The minimum latency over the last 30 to 60 minutes.
-              $ref: "#/components/schemas/Count"
-            lostStreams:
-              description: The number of streams that were lost with messages in doubt within the last 30 s, at most 3.
-              $ref: "#/components/schemas/Count"
+        probeRoundTripNanos:
+          description: The round-trip time of the last probe. Absent unless that probe succeeded.
+          $ref: "#/components/schemas/Count"
         snapshots:
           description: Snapshot transfers to and from the peer, oldest first.
           type: array
@@ -1157,9 +1131,6 @@ components:
         lastError:
           description: The cause of the last retry.
           type: string
-    SlowScore:
-      description: A peer becomes slow at 1 or above, and recovers below 0.5.
-      type: number
     Lane:
       type: object
       required:

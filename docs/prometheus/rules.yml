@@ -94,27 +94,20 @@ groups:
             {{ $value | humanize }} streams from member {{ $labels.local }} to peer {{ $labels.peer }} closed within the
             last 10 minutes.
 
+      # Link heartbeats measure the round trip between rafthttp members, and probes measure it otherwise.
       - alert: RafthttpRoundTripsLong
         expr: >-
-          histogram_quantile(0.99, sum by (instance, To, le)
-          (rate(etcd_network_peer_round_trip_time_seconds_bucket{job="rafthttp"}[5m]))) > 0.15
+          histogram_quantile(0.99, sum by (instance, peer, le) (rate(rafthttp_round_trip_seconds_bucket[5m]) or
+          label_replace(rate(etcd_network_peer_round_trip_time_seconds_bucket{job="rafthttp"}[5m]),
+          "peer", "$1", "To", "(.*)"))) > 0.15
         for: 10m
         labels:
           severity: warning
         annotations:
           summary: Peer round-trip time is high.
           description: >-
-            99th percentile of the round-trip time to peer {{ $labels.To }} is {{ $value | humanizeDuration }} on
+            99th percentile of the round-trip time to peer {{ $labels.peer }} is {{ $value | humanizeDuration }} on
             {{ $labels.instance }}.
-
-      - alert: RafthttpPeerSlow
-        expr: rafthttp_peer_slow == 1
-        for: 1m
-        labels:
-          severity: warning
-        annotations:
-          summary: Peer latency is above its baseline.
-          description: "Messages from member {{ $labels.local }} to peer {{ $labels.peer }} are slower than usual."
 
       - alert: RafthttpQueueLong
         expr: rafthttp_queued_messages > 1000

@@ -3,7 +3,6 @@ package dev.rafthttp;
 import java.net.URI;
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
@@ -19,7 +18,6 @@ import java.util.Optional;
  * @param received the number of messages from the peer that were passed to Raft
  * @param impersonated the number of requests that claimed to be from the peer, but were rejected because they did not
  *     present its certificate
- * @param link the latency to the peer, or empty until there are enough samples
  * @param probe the result of the last probe, or empty if there is none yet
  * @param snapshots the inbound and outbound snapshot transfers in progress, oldest first
  * @param maxMessageBytes the message size limits of both members, or empty until the peer announces its limit
@@ -33,7 +31,6 @@ public record PeerStatus(
         Map<Lane, LaneStatus> lanes,
         long received,
         long impersonated,
-        Optional<LinkStatus> link,
         Optional<ProbeStatus> probe,
         List<SnapshotProgress> snapshots,
         Optional<MessageLimits> maxMessageBytes) {
@@ -115,31 +112,6 @@ public record PeerStatus(
      * @param reason the peer's response or the cause, in human-readable form
      */
     public record LaneFailure(Instant time, String reason) {}
-
-    /**
-     * The latency to a peer compared with its baseline. Updated twice per second.
-     *
-     * @param slow whether the peer is slow. Set when the score reaches 1, and cleared when it falls below 0.5
-     * @param score the greater of {@code (delayNanos - baselineNanos) / slowDelay} and {@code lostStreams / 3}, rounded
-     *     down to two decimal places. {@code slowDelay} is a builder option
-     * @param delayNanos the current time from queuing a message to its acknowledgement. This is the median queueing
-     *     delay plus the median round-trip time of link heartbeats on the slower lane. For {@link Dialect#ETCD}, the
-     *     round-trip time is measured with probes instead
-     * @param baselineNanos the lowest delay of the last 30 to 60 minutes
-     * @param lostStreams the number of streams that failed with messages in doubt during the last 30 seconds, capped at
-     *     3. Failures within the same second are counted once
-     */
-    public record LinkStatus(boolean slow, double score, long delayNanos, long baselineNanos, int lostStreams) {
-        @Override
-        public String toString() {
-            return String.format(
-                    Locale.ROOT,
-                    "latency %.1f ms (baseline %.1f ms), stream failures with messages in doubt in the last 30 s: %d",
-                    delayNanos / 1e6,
-                    baselineNanos / 1e6,
-                    lostStreams);
-        }
-    }
 
     /**
      * The result of a probe.

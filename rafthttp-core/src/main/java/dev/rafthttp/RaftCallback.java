@@ -1,6 +1,5 @@
 package dev.rafthttp;
 
-import dev.rafthttp.PeerStatus.LinkStatus;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -85,13 +84,6 @@ public interface RaftCallback {
      * pending.
      */
     default void reportDropped(MemberId peer, long group, DropReason reason) {}
-
-    /**
-     * Reports that a peer became slow or recovered. A peer is slow if its latency is well above the baseline, or if its
-     * streams fail repeatedly. Called once per change, in order. A leader with slow peers may want to transfer its
-     * leadership.
-     */
-    default void reportSlow(MemberId id, LinkStatus link) {}
 
     /**
      * Reports the result of sending a snapshot. Called exactly once for each MsgSnap passed to {@link

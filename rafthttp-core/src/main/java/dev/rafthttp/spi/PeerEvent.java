@@ -5,7 +5,6 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus;
-import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.SnapshotProgress;
@@ -128,9 +127,6 @@ public interface PeerEvent {
 
     /** The peer became active or inactive. */
     record ActiveChanged(boolean active) implements PeerEvent {}
-
-    /** The peer became slow or recovered. */
-    record SlowChanged(LinkStatus link) implements PeerEvent {}
 
     /** The peer is about to be reported to Raft as unreachable. */
     record Unreachable() implements PeerEvent {}

@@ -162,7 +162,6 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private Duration unreachableTimeout = Timers.DEFAULT_UNREACHABLE_TIMEOUT;
         private @Nullable Duration streamTimeout;
         private Duration proxiedStreamAge = Timers.DEFAULT_PROXIED_STREAM_AGE;
-        private Duration slowDelay = Timers.DEFAULT_SLOW_DELAY;
         private Duration closeTimeout = Timers.DEFAULT_CLOSE_TIMEOUT;
 
         private @Nullable Long maxMessageBytes;
@@ -434,15 +433,6 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             return this;
         }
 
-        /**
-         * Sets how far a peer's latency must rise above its baseline before the peer is reported as slow. Must be at
-         * least 1 ms. Defaults to 40 ms.
-         */
-        public Builder slowDelay(Duration delay) {
-            slowDelay = inRange("the slow-peer threshold", delay, Duration.ofMillis(1), MAX_TIMEOUT);
-            return this;
-        }
-
         /** Sets the time limit for {@link RaftTransport#close}, at least 1 ms. Defaults to 5 s. */
         public Builder closeTimeout(Duration timeout) {
             closeTimeout = inRange("the close timeout", timeout, Duration.ofMillis(1), MAX_TIMEOUT);
@@ -558,8 +548,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
                     requireNonNullElse(streamTimeout, Timers.defaultStreamTimeout(unreachableTimeout)),
                     snapshotTimeout,
                     proxiedStreamAge,
-                    closeTimeout,
-                    slowDelay);
+                    closeTimeout);
             return new TransportConfig(
                     member,
                     cluster,

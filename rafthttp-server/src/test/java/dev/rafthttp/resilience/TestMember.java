@@ -5,7 +5,6 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
-import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
@@ -51,7 +50,6 @@ final class TestMember implements RaftCallback, AutoCloseable {
 
     final Queue<Long> unreachableAtNanos = new ConcurrentLinkedQueue<>();
     final Set<MemberId> removedIds = ConcurrentHashMap.newKeySet();
-    final Queue<LinkStatus> slow = new ConcurrentLinkedQueue<>();
     final Queue<RemovedMemberException> removed = new ConcurrentLinkedQueue<>();
 
     TestMember(long id, BiConsumer<Lane, Message> inbox) {
@@ -127,11 +125,6 @@ final class TestMember implements RaftCallback, AutoCloseable {
     @Override
     public void reportUnreachable(MemberId member) {
         unreachableAtNanos.add(System.nanoTime());
-    }
-
-    @Override
-    public void reportSlow(MemberId member, LinkStatus link) {
-        slow.add(link);
     }
 
     @Override

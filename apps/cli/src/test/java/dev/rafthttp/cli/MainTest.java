@@ -239,8 +239,8 @@ class MainTest {
 
     @Test
     void shouldRejectDuplicateOption() {
-        assertThat(run("sidecar", "--slow-delay=1s", "--slow-delay=2s")).isEqualTo(2);
-        assertThat(errLines()).singleElement().asString().contains("--slow-delay", "only once");
+        assertThat(run("sidecar", "--shutdown-grace=1s", "--shutdown-grace=2s")).isEqualTo(2);
+        assertThat(errLines()).singleElement().asString().contains("--shutdown-grace", "only once");
     }
 
     @Test

@@ -4,7 +4,6 @@ import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
@@ -78,11 +77,6 @@ final class NodeCallback implements RaftCallback, TransportListener {
             default -> "";
         };
         return new Drop(reason, detail);
-    }
-
-    @Override
-    public void reportSlow(MemberId id, LinkStatus link) {
-        events.slow(id, link);
     }
 
     @Override

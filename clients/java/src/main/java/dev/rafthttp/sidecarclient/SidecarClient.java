@@ -115,7 +115,7 @@ public final class SidecarClient implements AutoCloseable {
      * @param callback receives messages and reports, as it does from the library. An incomplete stage from {@link
      *     RaftCallback#process} delays all later messages, except that a MsgProp delays only later proposals. The
      *     client does not wait for the stage of a group's message, so a node with groups needs its own bounded queue
-     *     per group. {@code isIdRemoved} and {@code reportSlow} are never called; see {@link #removePeer}
+     *     per group. {@code isIdRemoved} is never called; see {@link #removePeer}
      */
     public static Builder builder(URI address, MemberId member, ClusterId cluster, RaftCallback callback) {
         return new Builder(address, member, cluster, callback);

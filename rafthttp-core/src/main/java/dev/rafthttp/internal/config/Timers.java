@@ -3,14 +3,13 @@ package dev.rafthttp.internal.config;
 import java.time.Duration;
 
 /**
- * The timeouts and intervals of a transport. Users set the first six; {@link #of} derives the others.
+ * The timeouts and intervals of a transport. Users set the first five; {@link #of} derives the others.
  *
  * @param unreachableTimeout how long a peer may be silent before it is reported as unreachable
  * @param streamTimeout how long a push stream may be silent before it is closed
  * @param snapshotTimeout how long a snapshot may make no progress before it fails
  * @param proxiedStreamAge the maximum age of a push stream that passes through an HTTP proxy
  * @param closeTimeout the time limit for closing the transport
- * @param slowDelay the added latency at which a peer is considered slow
  * @param dialTimeout the time limit for connecting and having a stream accepted
  * @param readTimeout how long a post, or a stream in etcd's dialect, may be silent before it fails
  * @param linkHeartbeatInterval the interval between link heartbeats on a push stream
@@ -25,7 +24,6 @@ public record Timers(
         Duration snapshotTimeout,
         Duration proxiedStreamAge,
         Duration closeTimeout,
-        Duration slowDelay,
         Duration dialTimeout,
         Duration readTimeout,
         Duration linkHeartbeatInterval,
@@ -38,7 +36,6 @@ public record Timers(
     public static final Duration DEFAULT_SNAPSHOT_TIMEOUT = Duration.ofSeconds(30);
     public static final Duration DEFAULT_PROXIED_STREAM_AGE = Duration.ofSeconds(25);
     public static final Duration DEFAULT_CLOSE_TIMEOUT = Duration.ofSeconds(5);
-    public static final Duration DEFAULT_SLOW_DELAY = Duration.ofMillis(40);
 
     /**
      * WIRE: etcd's {@code ConnReadTimeout}. Both ends derive their link heartbeat interval from this value, so they
@@ -75,8 +72,7 @@ public record Timers(
             Duration streamTimeout,
             Duration snapshotTimeout,
             Duration proxiedStreamAge,
-            Duration closeTimeout,
-            Duration slowDelay) {
+            Duration closeTimeout) {
         // Cap the interval at its default value, because the peer may be using the default timeouts.
         Duration heartbeatInterval = min(min(unreachableTimeout, streamTimeout), DEFAULT_UNREACHABLE_TIMEOUT)
                 .dividedBy(3);
@@ -89,7 +85,6 @@ public record Timers(
                 snapshotTimeout,
                 proxiedStreamAge,
                 closeTimeout,
-                slowDelay,
                 dialTimeout,
                 READ_TIMEOUT,
                 heartbeatInterval,

@@ -493,8 +493,7 @@ public final class OutboundStream {
      * Records the start time of a post that the peer has confirmed. Thread-safe.
      *
      * <p>Round-trip measurements start no earlier than this time. Otherwise, they would include the time that a link
-     * heartbeat spends waiting for the preceding post, and a peer on a high-latency link would wrongly be considered
-     * slow.
+     * heartbeat spends waiting for the preceding post.
      */
     void posted(long nanos) {
         postedNanos = nanos;

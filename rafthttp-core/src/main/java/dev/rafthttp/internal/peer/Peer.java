@@ -448,7 +448,6 @@ public final class Peer {
                 lanes,
                 stats().received(),
                 stats().impersonations(),
-                health().link(),
                 health().probe(),
                 stats().snapshots(),
                 peerMaxBytes == StreamLimits.UNSTATED.maxMessageBytes()

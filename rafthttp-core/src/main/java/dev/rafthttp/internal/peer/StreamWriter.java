@@ -75,7 +75,6 @@ final class StreamWriter {
     private final PeerEvents events;
     private final Mailbox mailbox;
     private final Flusher flusher;
-    private final QueueAge age;
     private final @Nullable OrderedPosts posts;
 
     /** Whether a selector thread will flush the lane after its reads. */
@@ -129,7 +128,6 @@ final class StreamWriter {
                 (envelope, reason) -> events.dropped(lane, envelope, reason));
         this.mailbox = mailbox;
         this.flusher = new Flusher(mailbox, this::step);
-        this.age = new QueueAge(queue);
         this.unattached = dials ? Phase.CONNECTING : Phase.DETACHED;
         this.phase = unattached;
         this.lastWriteNanos = clock.nanoTime() - WriteScheduler.BUSY_WITHIN_NANOS;
@@ -442,7 +440,6 @@ final class StreamWriter {
                 standby.tick(nowNanos, mayTimeOut, isPeerSending);
             }
             if (current != null) {
-                events.health().waited(type, age.at(nowNanos));
                 abortLatePost(nowNanos);
                 current.tick(nowNanos, mayTimeOut, isPeerSending);
             } else if (mayTimeOut

@@ -87,7 +87,6 @@ final class Watchdog {
             checkSilence(peer.dialect() == Dialect.PUSH ? ackSilenceNanos(now) : inboundSilence, mayTimeOut);
             msgApp.tick(now, mayTimeOut);
             message.tick(now, mayTimeOut);
-            peer.health().evaluate();
         });
         // Tick the msgapp lane last, because its tick may write entries on this thread and would delay the other lanes.
         peer.writer(StreamType.MSGAPP).tick(now, mayTimeOut, isPeerSending);

@@ -59,8 +59,6 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
 
     private long losslessBytes;
     private int pausedSources;
-    private long ungroupedAdded;
-    private long ungroupedRemoved;
     private volatile long progressNanos;
     private long clears;
     private boolean registered;
@@ -172,7 +170,6 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         }
         budget.charge(message.bytes);
         losslessBytes += message.droppable ? 0 : message.bytes;
-        ungroupedAdded += message.envelope().group() == Envelope.NO_GROUP ? 1 : 0;
         messages.setRelease(queue.messages());
     }
 
@@ -186,7 +183,6 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
             bytes += message.bytes;
             losslessBytes -= message.droppable ? 0 : message.bytes;
             pausedSources -= message.backpressure == null ? 0 : 1;
-            ungroupedRemoved += message.envelope().group() == Envelope.NO_GROUP ? 1 : 0;
         }
         messages.setRelease(queue.messages());
         return bytes;
@@ -395,15 +391,5 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     /** Returns the number of queued messages whose source is paused. */
     public synchronized int pausedSources() {
         return pausedSources;
-    }
-
-    /** Returns the total number of ungrouped messages that have been enqueued. */
-    public synchronized long ungroupedAdded() {
-        return ungroupedAdded;
-    }
-
-    /** Returns the total number of ungrouped messages that have been dequeued or dropped. */
-    public synchronized long ungroupedRemoved() {
-        return ungroupedRemoved;
     }
 }

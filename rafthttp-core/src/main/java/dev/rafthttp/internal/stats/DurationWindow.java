@@ -16,15 +16,6 @@ final class DurationWindow {
         nanos[(int) (recorded++ % nanos.length)] = duration;
     }
 
-    synchronized boolean isHalfFull() {
-        return recorded * 2 >= nanos.length;
-    }
-
-    /** Returns the median in nanoseconds, or 0 if the window is empty. */
-    long median() {
-        return quantile(0.5);
-    }
-
     /** Returns a quantile (0 to 1) in nanoseconds, or 0 if the window is empty. */
     synchronized long quantile(double part) {
         int count = (int) Math.min(recorded, nanos.length);

@@ -3,9 +3,7 @@ package dev.rafthttp.internal.stats;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Lane;
-import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.PeerStatus.ProbeStatus;
-import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.protocol.RejectionReason;
@@ -27,8 +25,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives from a peer's events whether it is active, whether it is slow, and its timeouts. As in etcd's {@code
- * peerStatus}, a peer is active while a stream is attached. Without a stream, the outcome of the last post decides.
+ * Derives from a peer's events whether it is active, and its timeouts. As in etcd's {@code peerStatus}, a peer is
+ * active while a stream is attached. Without a stream, the outcome of the last post decides.
  *
  * <p>Thread-safe. Changes of activity are emitted in order and outside the lock. If another thread is already emitting
  * one, that thread also emits the next.
@@ -42,7 +40,6 @@ public final class PeerHealth {
     private final Clock clock;
     private final LongSupplier received;
     private final Consumer<PeerEvent> events;
-    private final SlowPeerDetector delay;
     private final FailureDetector detector;
     private volatile @Nullable ProbeStatus probe;
     private volatile boolean hasStreamRoundTrips;
@@ -71,7 +68,6 @@ public final class PeerHealth {
         this.clock = clock;
         this.received = received;
         this.events = events;
-        this.delay = new SlowPeerDetector(config, clock.nanoTime());
         this.detector = new FailureDetector(config);
     }
 
@@ -79,16 +75,11 @@ public final class PeerHealth {
         trackAttempts(event);
         if (event instanceof PeerEvent.RoundTrip trip) {
             measured(trip.lane(), trip.nanos());
-        } else if (event instanceof PeerEvent.InDoubt doubt && doubt.lane() != Lane.PIPELINE) {
-            delay.lost(clock.nanoTime());
         } else if (event instanceof PeerEvent.StreamOpened stream && provesReachable(stream)) {
             // The peer may have restarted with a version that does not acknowledge link heartbeats.
             hasStreamRoundTrips = false;
             updateActive(active -> streams.add(stream) || active);
         } else if (event instanceof PeerEvent.StreamClosed stream) {
-            if (stream.isOutboundLoss()) {
-                delay.detached(stream.type().lane());
-            }
             var opened = new PeerEvent.StreamOpened(stream.type(), stream.direction());
             updateActive(active -> !(streams.remove(opened) && streams.isEmpty()) && active);
         } else if (event instanceof PeerEvent.Posted) {
@@ -200,15 +191,11 @@ public final class PeerHealth {
 
     /** Records a round trip. Those of probes are used only while link heartbeats provide none. */
     private void measured(Lane lane, long nanos) {
-        if (lane != Lane.PIPELINE && !hasStreamRoundTrips) {
+        if (lane != Lane.PIPELINE) {
             hasStreamRoundTrips = true;
-            delay.detached(Lane.PIPELINE);
         }
-        if (lane != Lane.PIPELINE || !hasStreamRoundTrips) {
-            delay.roundTrip(lane, nanos);
-            if (lane != Lane.MSGAPP) {
-                detector.measured(nanos);
-            }
+        if (lane == Lane.MESSAGE || !hasStreamRoundTrips) {
+            detector.measured(nanos);
         }
     }
 
@@ -228,21 +215,6 @@ public final class PeerHealth {
     /** Returns the result of the last probe, or empty if there is none yet. */
     public Optional<ProbeStatus> probe() {
         return Optional.ofNullable(probe);
-    }
-
-    /** Records the age of a lane's oldest queued message. */
-    public void waited(StreamType type, long nanos) {
-        delay.waited(type.lane(), nanos);
-    }
-
-    /** Reevaluates whether the peer is slow, and emits any change. Call several times per second. */
-    public void evaluate() {
-        delay.evaluate(clock.nanoTime()).map(PeerEvent.SlowChanged::new).ifPresent(events);
-    }
-
-    /** Returns the link's delay statistics, or empty before the first evaluation. */
-    public Optional<LinkStatus> link() {
-        return delay.status();
     }
 
     public FailureDetector detector() {

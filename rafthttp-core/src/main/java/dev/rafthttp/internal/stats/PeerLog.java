@@ -3,7 +3,6 @@ package dev.rafthttp.internal.stats;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.PeerUnreachableException;
@@ -28,9 +27,6 @@ final class PeerLog {
     private final OutageLog outage;
     private final RateLimitedLogger messages;
     private final RateLimitedLogger brokenStreams;
-
-    /** Accessed only by the thread that calls {@link PeerHealth#evaluate}. */
-    private boolean isSlowLogged;
 
     PeerLog(MemberId local, MemberId peer, PeerHealth health, Scheduler scheduler, Level outageLevel) {
         this.local = local;
@@ -86,8 +82,6 @@ final class PeerLog {
             outage.failed("peer " + peer + " has been silent for " + silent.silenceNanos() / 1_000_000 + " ms");
         } else if (event instanceof PeerEvent.Posted || event instanceof PeerEvent.Responsive) {
             outage.reached();
-        } else if (event instanceof PeerEvent.SlowChanged changed) {
-            slowChanged(changed.link());
         }
     }
 
@@ -157,17 +151,6 @@ final class PeerLog {
         } else if (stream.end() == StreamEnd.LOST && health.dials(stream.direction()) && (!isInbound || isDisconnect)) {
             // The loss of a stream that the peer dialed may be detected long after the peer has recovered.
             outage.streamLost(stream.type(), cause);
-        }
-    }
-
-    private void slowChanged(LinkStatus link) {
-        // An unreachable peer always appears slow, and its outage is logged separately.
-        if (link.slow() && !outage.isOngoing()) {
-            isSlowLogged = true;
-            LOG.warn("peer {} is slow: {}", peer, link);
-        } else if (!link.slow() && isSlowLogged) {
-            isSlowLogged = false;
-            LOG.info("peer {} is no longer slow: {}", peer, link);
         }
     }
 

@@ -5,7 +5,6 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
@@ -78,12 +77,6 @@ public final class RaftReports {
 
     public void unreachable(MemberId peer) {
         reportSerially("peer " + peer + " is unreachable", () -> raft.reportUnreachable(peer));
-    }
-
-    /** Reports that a peer has become slow or has recovered. */
-    void slow(MemberId peer, LinkStatus link) {
-        reportSerially(
-                "peer " + peer + " is " + (link.slow() ? "slow" : "no longer slow"), () -> raft.reportSlow(peer, link));
     }
 
     /** Reports the outcome of an outbound snapshot. */
@@ -195,8 +188,6 @@ public final class RaftReports {
                 inOutage = false;
             } else if (event instanceof PeerEvent.Unreachable) {
                 unreachable(peer);
-            } else if (event instanceof PeerEvent.SlowChanged changed && !health.isClosed()) {
-                slow(peer, changed.link());
             } else if (event instanceof PeerEvent.SnapshotReported result) {
                 snapshot(
                         result.snapshot(), result.failure().isEmpty() ? SnapshotStatus.FINISH : SnapshotStatus.FAILURE);

@@ -219,11 +219,9 @@ class StreamWriterAccountTest {
             bench.fixture.scheduler.advance(Duration.ofMillis(7));
             int rejected = round < 20 ? 0 : 1;
             stream.acknowledged(new Acknowledgement(round - rejected, rejected, round));
-            bench.stats.path.health().evaluate();
         }
 
         assertThat(bench.fixture.metrics.roundTrips()).hasSize(60).containsOnly(7_000_000L);
-        assertThat(bench.stats.path.health().link().orElseThrow().slow()).isFalse();
     }
 
     @Test
@@ -233,14 +231,11 @@ class StreamWriterAccountTest {
         full.acknowledged(new Acknowledgement(0, 0, 1));
         bench.attach(new ScriptedSink());
         bench.fixture.executor.runAll();
+        long before = bench.stats.path.health().detector().dialNanos(0);
 
-        for (int i = 0; i < 5; i++) {
-            bench.fixture.scheduler.advance(Duration.ofMillis(500));
-            bench.stats.path.health().probed(new ProbeStatus(true, 9_000_000, 0));
-            bench.stats.path.health().evaluate();
-        }
+        bench.stats.path.health().probed(new ProbeStatus(true, 9_000_000, 0));
 
-        assertThat(bench.stats.path.health().link().orElseThrow().delayNanos()).isEqualTo(9_000_000);
+        assertThat(bench.stats.path.health().detector().dialNanos(0)).isGreaterThan(before);
     }
 
     @ParameterizedTest

@@ -9,7 +9,6 @@ import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotSource;
@@ -73,7 +72,6 @@ final class Pair implements AutoCloseable {
     /** Event counts, summed over both members. Counting starts when the streams are attached. */
     final AtomicInteger unreachable = new AtomicInteger();
 
-    final AtomicInteger slow = new AtomicInteger();
     final AtomicInteger cuts = new AtomicInteger();
     final AtomicInteger snapshotRetries = new AtomicInteger();
 
@@ -149,13 +147,6 @@ final class Pair implements AutoCloseable {
                 reportNanos.complete(System.nanoTime());
             }
         }
-
-        @Override
-        public void reportSlow(MemberId id, PeerStatus.LinkStatus link) {
-            if (link.slow()) {
-                slow.incrementAndGet();
-            }
-        }
     }
 
     /** Adds each member as a peer of the other, at the given URLs. */
@@ -169,7 +160,7 @@ final class Pair implements AutoCloseable {
         await("streams to attach between " + this)
                 .atMost(Duration.ofMinutes(1))
                 .until(() -> streams().allMatch(LaneStatus::attached));
-        List.of(unreachable, slow, cuts).forEach(count -> count.set(0));
+        List.of(unreachable, cuts).forEach(count -> count.set(0));
     }
 
     private Stream<LaneStatus> streams() {

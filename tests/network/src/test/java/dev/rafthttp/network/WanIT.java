@@ -5,10 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.network.Pair.Load;
 import dev.rafthttp.network.Wan.Link;
-import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Soak;
 import dev.rafthttp.testkit.Toolchains;
-import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -57,12 +55,11 @@ class WanIT {
     }
 
     /** The results for one dialect. */
-    private record Counts(int cuts, int unreachable, int slow, long heartbeats, long heartbeatP99Millis) {
+    private record Counts(int cuts, int unreachable, long heartbeats, long heartbeatP99Millis) {
         Counts(Pair pair) {
             this(
                     pair.cuts.get(),
                     pair.unreachable.get(),
-                    pair.slow.get(),
                     pair.heartbeats.received(),
                     Math.round(pair.heartbeats.latencyMillis(0.99)));
         }
@@ -96,24 +93,12 @@ class WanIT {
         wans.get(0).connect();
         wans.get(0).pairs().forEach(Pair::awaitAttached);
 
-        List<Result> results;
-        int slowOnLoopback;
-        // An overloaded machine makes all peers appear slow. To detect overload, run a control pair over loopback with
-        // half the default slow-peer threshold.
-        URI leader = FreeUrls.next();
-        URI follower = FreeUrls.next();
-        try (Pair control =
-                new Pair(leader, follower, directory, builder -> builder.slowDelay(Duration.ofMillis(20)))) {
-            control.connect(leader, follower);
-            control.awaitAttached();
-            results = wans.stream().map(wan -> CompletableFuture.supplyAsync(() -> run(wan), threads)).toList().stream()
-                    .map(CompletableFuture::join)
-                    .toList();
-            slowOnLoopback = control.slow.get();
-        }
+        List<Result> results =
+                wans.stream().map(wan -> CompletableFuture.supplyAsync(() -> run(wan), threads)).toList().stream()
+                        .map(CompletableFuture::join)
+                        .toList();
 
         print(results);
-        System.out.println("slow-peer reports on loopback: " + slowOnLoopback);
         assertThat(results).allSatisfy(result -> {
             assertThat(result.push.heartbeats).isPositive();
             assertThat(result.etcd.heartbeats).isPositive();
@@ -123,9 +108,6 @@ class WanIT {
                 .filteredOn(result -> result.link.lossPercent() == 0 && !result.link.equals(SATURATED))
                 .allSatisfy(steady -> {
                     int rtt = steady.link.rttMillis();
-                    assertThat(steady.push.slow + steady.etcd.slow)
-                            .as("slow-peer reports not explained by machine load")
-                            .matches(slow -> slow == 0 || slowOnLoopback > 0);
                     assertThat(List.of(steady.idle.measured, steady.loaded.measured))
                             .allMatch(measured -> measured >= 0.9 * rtt);
                     assertThat(steady.reportMillis).allMatch(millis -> millis <= 2_000 + 4L * rtt + SLACK_MILLIS);
@@ -172,10 +154,10 @@ class WanIT {
     private static void print(List<Result> results) {
         System.out.println("Times in ms. Idle and loaded: measured RTT, ping RTT. Other pairs: push, etcd dialect.");
         System.out.println(
-                "| RTT | loss | Mbit/s | idle | loaded | cuts | unreachable | slow | heartbeat p99 | stop reported after |");
+                "| RTT | loss | Mbit/s | idle | loaded | cuts | unreachable | heartbeat p99 | stop reported after |");
         for (Result each : results) {
             System.out.println(String.format(
-                    "| %d | %d %% | %d | %s | %s | %d, %d | %d, %d | %d, %d | %d, %d | %d, %d |",
+                    "| %d | %d %% | %d | %s | %s | %d, %d | %d, %d | %d, %d | %d, %d |",
                     each.link.rttMillis(),
                     each.link.lossPercent(),
                     each.link.mbit(),
@@ -185,8 +167,6 @@ class WanIT {
                     each.etcd.cuts,
                     each.push.unreachable,
                     each.etcd.unreachable,
-                    each.push.slow,
-                    each.etcd.slow,
                     each.push.heartbeatP99Millis,
                     each.etcd.heartbeatP99Millis,
                     each.reportMillis.get(0),

@@ -94,7 +94,7 @@ class TransportOptionsTest {
     void shouldApplyTransportOptionsToBuilder() {
         TransportConfig config = transport("$LAB --peer-proxy-url=http://proxy:3128 --peer-checksums=on"
                 + " --peer-compression=zstd --peer-unreachable-timeout=2.5s --peer-proxied-stream-age=1m30s"
-                + " --peer-snapshot-timeout=1h --slow-delay=1500us --shutdown-grace=7s --snapshot-rate=1MiB"
+                + " --peer-snapshot-timeout=1h --shutdown-grace=7000500us --snapshot-rate=1MiB"
                 + " --max-message-bytes=2MiB  --deliver-unknown-types");
 
         assertThat(config.forwardProxy()).contains(URI.create("http://proxy:3128"));
@@ -107,8 +107,7 @@ class TransportOptionsTest {
                 .returns(Duration.ofMillis(2500), Timers::unreachableTimeout)
                 .returns(Duration.ofSeconds(90), Timers::proxiedStreamAge)
                 .returns(Duration.ofHours(1), Timers::snapshotTimeout)
-                .returns(Duration.ofNanos(1_500_000), Timers::slowDelay)
-                .returns(Duration.ofSeconds(7), Timers::closeTimeout);
+                .returns(Duration.ofNanos(7_000_500_000L), Timers::closeTimeout);
     }
 
     @Test

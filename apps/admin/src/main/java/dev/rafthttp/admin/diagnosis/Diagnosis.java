@@ -3,7 +3,6 @@ package dev.rafthttp.admin.diagnosis;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
-import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.TlsStatus;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.TransportStatus.Removal;
@@ -66,7 +65,6 @@ public final class Diagnosis {
         MEMORY_PRESSURE(false),
         QUEUE_OVERFLOWING(false),
         STREAM_DETACHED(false),
-        SLOW_LINK(false),
         LIMITS_DIFFER(false),
         NO_NODE(false),
         LEADER_SILENT(false),
@@ -231,8 +229,6 @@ public final class Diagnosis {
             add(Kind.STREAM_DETACHED, "The " + detached.get(0).label() + " stream " + link + " is detached");
         } else if (!detached.isEmpty()) {
             add(Kind.STREAM_DETACHED, "Both streams " + link + " are detached");
-        } else if (peer.link().filter(LinkStatus::slow).isPresent()) {
-            add(Kind.SLOW_LINK, "The link " + link + " is slow");
         }
         // Tolerate a 10% difference, because the default limit depends on the heap size, which can vary slightly
         // between members.

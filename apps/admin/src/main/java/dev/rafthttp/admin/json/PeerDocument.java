@@ -5,8 +5,8 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
-import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.PeerStatus.MessageLimits;
+import dev.rafthttp.PeerStatus.ProbeStatus;
 import java.net.URI;
 import java.time.Instant;
 import java.util.List;
@@ -28,7 +28,7 @@ public record PeerDocument(
         long received,
         long impersonated,
         Map<Lane, LaneStatus> lanes,
-        Optional<LinkStatus> link,
+        Optional<Long> probeRoundTripNanos,
         List<SnapshotDocument> snapshots,
         Optional<MessageLimits> maxMessageBytes,
         Optional<String> name) {
@@ -43,7 +43,7 @@ public record PeerDocument(
                 peer.received(),
                 peer.impersonated(),
                 peer.lanes(),
-                peer.link(),
+                peer.probe().filter(ProbeStatus::healthy).map(ProbeStatus::roundTripNanos),
                 peer.snapshots().stream().map(SnapshotDocument::of).toList(),
                 peer.maxMessageBytes(),
                 name);

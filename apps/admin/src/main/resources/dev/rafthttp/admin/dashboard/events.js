@@ -11,12 +11,8 @@ const OUTAGE_EVENTS = new Set(["peer-active", "peer-inactive", "unreachable", "l
 /** Time allowed for a member's streams to open or close after the member starts or stops. */
 const MARGIN_MILLIS = 6000;
 
-const delay = (e) => ["delay", e.peer, e.from, e.to];
-
 /** Deduplication keys for repeating events. Only the latest event per key is shown. */
 const SUBJECTS = {
-  "peer-slow": delay,
-  "peer-recovered": delay,
   "lane-detached": (e) => ["lane", ...[e.from, e.to].sort()],
   "message-dropped": (e) => ["drop", e.from, e.to, e.type, e.reason],
   "request-refused": (e) => ["rejection", e.frontend, e.from, e.request, e.status],

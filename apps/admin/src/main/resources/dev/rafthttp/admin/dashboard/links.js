@@ -68,7 +68,7 @@ function matrixColumns({ members, links }, history) {
       cell.append(element("a", {}, element("span", { class: "mark", "aria-hidden": "true" }), element("b"), element("small")));
     }
     const anchor = cell.firstChild;
-    const word = link.state === "good" ? `${rate(history.rates("sent", link).at(-1))}/s` : link.state === "bad" ? "down" : link.isSlow ? "slow" : "partial";
+    const word = link.state === "good" ? `${rate(history.rates("sent", link).at(-1))}/s` : link.state === "bad" ? "down" : "partial";
     const counts = [link.waiting > 0 && `${count(link.waiting)} queued`, link.droppedSum > 0 && `${count(link.droppedSum)} dropped`].filter(Boolean);
     mark(anchor, "href", `#${link.key}`);
     mark(anchor, "data-state", link.state);

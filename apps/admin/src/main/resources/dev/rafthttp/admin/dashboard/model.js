@@ -66,7 +66,6 @@ function link(from, peer, traffic) {
     urls: peer.urls,
     dialect: peer.dialect,
     activeSince: peer.activeSince ? new Date(peer.activeSince) : null,
-    isSlow: peer.link?.slow ?? false,
     lanes: byName,
     snapshots: peer.snapshots,
     detached: STREAMS.filter((lane) => !peer.lanes[lane].attached),
@@ -79,7 +78,7 @@ function link(from, peer, traffic) {
     ...bytesOf(lanes.map((lane) => lane.encoding)),
     mismatches: sum(lanes.map((lane) => lane.encoding.checksumMismatches)),
     // In etcd's dialect, only probes measure the round-trip time.
-    roundTripNanos: slowest?.roundTripP50Nanos ?? peer.link?.delayNanos ?? null,
+    roundTripNanos: slowest?.roundTripP50Nanos ?? peer.probeRoundTripNanos ?? null,
   };
 }
 
@@ -152,7 +151,7 @@ function stateOf(link_, lost) {
   if (link_.detached.length > 0) {
     return ["warn", `${link_.detached.join(" and ")} detached`];
   }
-  return link_.isSlow ? ["warn", "slow"] : ["good", "connected"];
+  return ["good", "connected"];
 }
 
 /** Maps metric names to a series kind and the labels that identify the members. */

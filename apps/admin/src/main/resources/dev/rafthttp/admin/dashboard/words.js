@@ -109,20 +109,8 @@ export function progress(snapshot) {
   return parts.join(", ");
 }
 
-/** Describes the link that an event refers to. Sidecar events name only the peer; relay events name both ends. */
-function way(e, name) {
-  return e.peer ? `The link to ${name(e.peer)}` : `The link from ${name(e.from)} to ${name(e.to)}`;
-}
-
-function delay(e) {
-  const lost = e.lostStreams > 0 ? `, lost streams: ${count(e.lostStreams)}` : "";
-  return `latency ${duration(e.delayNanos)} (baseline ${duration(e.baselineNanos)})${lost}`;
-}
-
 const SENTENCES = {
   missed: (e) => ["", `${count(e.events)} earlier events were discarded`],
-  "peer-slow": (e, name) => ["warn", `${way(e, name)} is slow: ${delay(e)}`],
-  "peer-recovered": (e, name) => ["good", `${way(e, name)} recovered: ${delay(e)}`],
   "message-dropped": (e, name) => [
     "warn",
     `${count(e.messages)} × ${e.type} from ${name(e.from)} to ${name(e.to)} dropped: ${e.reason}`,

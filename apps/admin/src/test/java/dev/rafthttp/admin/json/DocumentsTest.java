@@ -10,7 +10,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneFailure;
 import dev.rafthttp.PeerStatus.LaneStatus;
-import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotProgress.State;
@@ -71,8 +71,7 @@ class DocumentsTest {
                 Map.of(Lane.MSGAPP, lane),
                 9,
                 10,
-                Optional.of(new LinkStatus(true, 1.25, 60, 10, 2)),
-                Optional.empty(),
+                Optional.of(new ProbeStatus(true, 60, 0)),
                 List.of(
                         new SnapshotProgress(
                                 true,
@@ -109,7 +108,7 @@ class DocumentsTest {
                         + "\"time\":\"2026-11-30T20:00:00Z\",\"reason\":\"connection refused\"},"
                         + "\"encoding\":{\"checksums\":true,\"compression\":\"zstd\",\"bytesBefore\":100,"
                         + "\"bytesAfter\":9,\"checksumMismatches\":1}}},"
-                        + "\"link\":{\"slow\":true,\"score\":1.25,\"delayNanos\":60,\"baselineNanos\":10,\"lostStreams\":2},"
+                        + "\"probeRoundTripNanos\":60,"
                         + "\"snapshots\":[{\"direction\":\"to\",\"term\":\"2\",\"index\":\"18446744073709551615\","
                         + "\"state\":\"transferring\",\"bytes\":100,\"totalBytes\":400,\"bytesPerSecond\":200,"
                         + "\"remainingSeconds\":1.5,\"retries\":{\"upload_lost\":3},\"lastError\":\"restarted\"},"

@@ -63,7 +63,6 @@ abstract class ObserverFixture {
                 0,
                 0,
                 Optional.empty(),
-                Optional.empty(),
                 List.of(),
                 limits);
     }

@@ -27,7 +27,6 @@ public final class TransportOptions {
     private static final String UNREACHABLE_TIMEOUT = "--peer-unreachable-timeout";
     private static final String PROXIED_STREAM_AGE = "--peer-proxied-stream-age";
     private static final String SNAPSHOT_TIMEOUT = "--peer-snapshot-timeout";
-    private static final String SLOW_DELAY = "--slow-delay";
     private static final String MAX_MESSAGE_BYTES = "--max-message-bytes";
 
     private static final String SHUTDOWN_GRACE = "--shutdown-grace";
@@ -76,12 +75,6 @@ public final class TransportOptions {
             description = "Time without traffic after which a peer is reported as unreachable. Raising it also"
                     + " extends the dial and stream idle timeouts. Default: 1.5s.")
     private @Nullable Duration unreachableTimeout;
-
-    @Option(
-            names = SLOW_DELAY,
-            paramLabel = "DURATION",
-            description = "Report a peer as slow when its latency exceeds the baseline by this amount. Default: 40ms.")
-    private @Nullable Duration slowDelay;
 
     @Option(
             names = SNAPSHOT_TIMEOUT,
@@ -138,7 +131,6 @@ public final class TransportOptions {
     private void applyTo(JettyRaftTransport.Builder builder) {
         set(PROXIED_STREAM_AGE, proxiedStreamAge, builder::proxiedStreamAge);
         set(UNREACHABLE_TIMEOUT, unreachableTimeout, builder::unreachableTimeout);
-        set(SLOW_DELAY, slowDelay, builder::slowDelay);
         set(SNAPSHOT_TIMEOUT, snapshotTimeout, builder::snapshotTimeout);
         set(SNAPSHOT_RATE, snapshotRate, builder::snapshotRate);
         set(MAX_MESSAGE_BYTES, maxMessageBytes, builder::maxMessageBytes);

@@ -246,7 +246,7 @@ class SidecarArgumentsTest {
                 "--listen-peer-urls=http://127.0.0.1:1,http://user:hunter2@127.0.0.1:2",
                 "--peer=1=http://user:a,hunter2@a:1",
                 "--peer=1=http://user:hunter2,b@a:1",
-                "--slow-delay --peer-proxy-url=http://user:hunter2@proxy:3128",
+                "--shutdown-grace --peer-proxy-url=http://user:hunter2@proxy:3128",
                 "--max-message-bytes=http://user:hunter2@proxy:3128"
             })
     void shouldRedactPasswordsInErrors(String option) {

@@ -235,13 +235,7 @@ public final class MemberProxies implements AutoCloseable {
     private MemberProxy create(RelayMember member) {
         traffic.register(member.id());
         MessageForwarder messages = new MessageForwarder(
-                member.id(),
-                proxies::get,
-                removed::containsKey,
-                () -> verifyRecipient(member.id()),
-                traffic,
-                events,
-                faults);
+                member.id(), proxies::get, removed::containsKey, () -> verifyRecipient(member.id()), traffic, faults);
         MemberProxy proxy = new MemberProxy(
                 member,
                 topology,

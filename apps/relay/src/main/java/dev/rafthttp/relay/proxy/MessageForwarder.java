@@ -3,7 +3,6 @@ package dev.rafthttp.relay.proxy;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotSource;
@@ -51,7 +50,6 @@ final class MessageForwarder implements SnapshotFileCallback {
     private final Predicate<MemberId> isRemoved;
     private final Supplier<CompletionStage<Void>> verification;
     private final Traffic traffic;
-    private final RelayEvents events;
     private final @Nullable RelayFaults faults;
     private final RateLimitedLogger malformedLog = new RateLimitedLogger(MessageForwarder.class);
     private final RateLimitedLogger snapshotLog = new RateLimitedLogger(MessageForwarder.class);
@@ -66,14 +64,12 @@ final class MessageForwarder implements SnapshotFileCallback {
             Predicate<MemberId> isRemoved,
             Supplier<CompletionStage<Void>> verification,
             Traffic traffic,
-            RelayEvents events,
             Optional<FaultInjector> injector) {
         this.proxied = proxied;
         this.proxies = proxies;
         this.isRemoved = isRemoved;
         this.verification = verification;
         this.traffic = traffic;
-        this.events = events;
         this.faults = injector.map(rules -> new RelayFaults(
                         rules,
                         proxied,
@@ -242,11 +238,6 @@ final class MessageForwarder implements SnapshotFileCallback {
     @Override
     public boolean isIdRemoved(MemberId id) {
         return isRemoved.test(id);
-    }
-
-    @Override
-    public void reportSlow(MemberId id, LinkStatus link) {
-        events.slow(proxied, id, link);
     }
 
     @Override

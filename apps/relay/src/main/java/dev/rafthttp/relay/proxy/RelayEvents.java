@@ -2,7 +2,6 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.Direction;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.admin.events.Coalescer;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.internal.protocol.RejectionReason;
@@ -44,9 +43,6 @@ public final class RelayEvents implements Coupling.Listener {
     private record LaneAttached(MemberId from, MemberId to, String lane) {}
 
     private record LaneDetached(MemberId from, MemberId to, String lane, String reason) {}
-
-    private record Delay(
-            MemberId from, MemberId to, double score, long delayNanos, long baselineNanos, int lostStreams) {}
 
     private record SnapshotEnded(MemberId from, MemberId to, String direction, boolean succeeded, long bytes) {}
 
@@ -130,13 +126,6 @@ public final class RelayEvents implements Coupling.Listener {
         lanes.add(
                 "lane-detached",
                 new LaneDetached(link.from(), link.to(), link.type().label(), String.valueOf(cause.getMessage())));
-    }
-
-    /** Reports that the connection from a member's proxy to a peer became slow or recovered. */
-    void slow(MemberId from, MemberId to, LinkStatus link) {
-        lanes.add(
-                link.slow() ? "peer-slow" : "peer-recovered",
-                new Delay(from, to, link.score(), link.delayNanos(), link.baselineNanos(), link.lostStreams()));
     }
 
     /** Returns a listener that reports the snapshots sent and received by a member's proxy. */

@@ -2,7 +2,6 @@ package dev.rafthttp.sidecar.events;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.admin.events.Coalescer;
 import dev.rafthttp.admin.events.EventLog;
@@ -43,8 +42,6 @@ public final class NodeEvents {
 
     private record Peer(MemberId peer) {}
 
-    private record Delay(MemberId peer, double score, long delayNanos, long baselineNanos, int lostStreams) {}
-
     private record Removal(MemberId member, MemberId reportedBy, String reason) {}
 
     private record Drop(String type, long from, long to, long group, String error) {}
@@ -76,13 +73,6 @@ public final class NodeEvents {
     /** Reports that a peer became active or inactive. */
     public void active(MemberId peer, boolean active) {
         changes.add(active ? "peer-active" : "peer-inactive", new Peer(peer));
-    }
-
-    /** Reports that a peer became slow or recovered. */
-    public void slow(MemberId peer, LinkStatus link) {
-        changes.add(
-                link.slow() ? "peer-slow" : "peer-recovered",
-                new Delay(peer, link.score(), link.delayNanos(), link.baselineNanos(), link.lostStreams()));
     }
 
     /** Reports that a peer considers the local member removed from the cluster, and returns a description. */

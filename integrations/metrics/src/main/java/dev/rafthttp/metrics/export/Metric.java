@@ -131,11 +131,6 @@ enum Metric {
             "rafthttp_unreachable_reports_total",
             Labels.PEER,
             "Number of times the peer was reported to Raft as unreachable"),
-    PEER_SLOW(
-            GAUGE,
-            "rafthttp_peer_slow",
-            Labels.PEER,
-            "1 while message latency to the peer is higher than usual, otherwise 0"),
     IMPERSONATIONS(
             COUNTER,
             "rafthttp_impersonations_total",

@@ -5,7 +5,6 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
-import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.StreamType;
@@ -155,11 +154,6 @@ final class PeerMeters implements PeerListener {
         if (!status.get().remote()) {
             series.add(Metric.ACTIVE_PEERS, now -> flag(now.activeSince().isPresent()), local, peer);
         }
-        series.add(
-                Metric.PEER_SLOW,
-                now -> flag(now.link().filter(LinkStatus::slow).isPresent()),
-                local,
-                peer);
         series.add(Metric.IMPERSONATIONS, PeerStatus::impersonated, local, peer);
         series.add(
                 Metric.CLOCK_DIFFERENCE,

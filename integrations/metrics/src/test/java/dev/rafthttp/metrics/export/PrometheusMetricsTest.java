@@ -231,13 +231,6 @@ class PrometheusMetricsTest {
     }
 
     @Test
-    void shouldExportSlowPeerGauge() {
-        Statuses.start(ofA, B);
-
-        assertThat(value("rafthttp_peer_slow", "local", "a", "peer", "b")).isEqualTo(1);
-    }
-
-    @Test
     void shouldRejectDuplicateRegistration() {
         assertThatThrownBy(() -> PrometheusMetrics.in(registry))
                 .isInstanceOf(IllegalArgumentException.class)

@@ -8,7 +8,6 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
-import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.raftpb.Message;
@@ -38,7 +37,6 @@ final class Statuses {
                 Map.of(Lane.MSGAPP, lane, Lane.MESSAGE, lane, Lane.PIPELINE, lane),
                 0,
                 0,
-                Optional.of(new LinkStatus(true, 1.2, 61_000_000, 1_000_000, 0)),
                 Optional.of(new ProbeStatus(true, 1_000, -2_000_000)),
                 List.of(snapshots),
                 Optional.empty());

@@ -38,7 +38,6 @@ class MatrixTest {
             "serverVersion", "only used in the version check",
             "remotePolicy", "only affects non-peer members",
             "unknownTypes", "only affects message validation",
-            "slowDelay", "only changes the status",
             "closeTimeout", "only bounds close",
             "accessLimits", "only limits non-member clients",
             "listener", "only observes");
