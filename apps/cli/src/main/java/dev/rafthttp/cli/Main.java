@@ -7,7 +7,6 @@ import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.CompletionCommand;
 import dev.rafthttp.cli.options.Logs;
 import dev.rafthttp.cli.options.Shutdown;
-import dev.rafthttp.cli.relay.InsertCommand;
 import dev.rafthttp.cli.relay.RelayCommand;
 import dev.rafthttp.cli.sidecar.SidecarCommand;
 import dev.rafthttp.cli.sidecar.TestClusterCommand;
@@ -106,7 +105,6 @@ public final class Main {
                 new StatusCommand(out),
                 new TapCommand(out, stop),
                 new CheckCommand(System.in, out, err),
-                new InsertCommand(System.in, out),
                 new DecodeCommand(System.in, out, err),
                 new VerifyNodeCommand(out, err, stop),
                 new MemberIdCommand(out),

@@ -201,7 +201,7 @@ class MainTest {
 
         assertThat(outLines())
                 .anyMatch(line -> line.startsWith("  sidecar "))
-                .anyMatch(line -> line.startsWith("  insert "));
+                .anyMatch(line -> line.startsWith("  decode "));
     }
 
     @Test

@@ -9,22 +9,23 @@ import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.testkit.WriteLoad;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Executes the plan printed by {@code rafthttp insert} while clients are writing. */
+/** Follows the steps of "Into a running cluster" in docs/guides/relay.md while clients are writing. */
 @Tag("etcd")
 class InsertionIT {
     private static final URI NODE = URI.create("http://127.0.0.1:2381");
+    private static final int TARGET_PORT_OFFSET = 10_000;
+    private static final int FIRST_FRONTEND_PORT = 11_380;
 
     @TempDir(factory = InMemoryTempDirFactory.class, cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
@@ -34,22 +35,34 @@ class InsertionIT {
     @ParameterizedTest
     @EnumSource(names = {"DIRECT_ON_ONE_HOST", "DIRECT_ON_HOSTS"})
     void shouldInsertRelaysWithoutLosingWrites(Topology.Form form) throws IOException {
+        boolean isOnOneHost = form == Topology.Form.DIRECT_ON_ONE_HOST;
         AcknowledgedWrites written = new AcknowledgedWrites();
         try (EtcdCluster cluster =
                 EtcdCluster.start(EtcdRelease.forTests(), form, directory, EtcdCluster.STABLE_LEADER_FLAGS)) {
-            Path list = Files.writeString(
-                    directory.resolve("list.json"), cluster.etcdctl().run("member", "list", "-w", "json"));
-            String plan = Jvm.rafthttp(List.of("insert")).stdin(list).check();
-            String[] steps = plan.replace("\\\n", "").split("\n\n", -1);
             try (WriteLoad load = Puts.start(cluster, cluster.members(), written, "inserting")) {
-                startRelays(cluster, commands(steps[1]));
+                if (isOnOneHost) {
+                    startRelayForAll(cluster);
+                } else {
+                    cluster.members().forEach(member -> startRelayBeside(cluster, member));
+                }
+                relays.forEach(Relay::awaitReady);
                 await().atMost(ClusterScenarios.TIMEOUT).untilAsserted(() -> {
                     Command.Result early = status(cluster.member("a"));
                     assertThat(early.stdout()).contains("b cannot be routed");
                     assertThat(early.status()).isEqualTo(3);
                 });
 
-                moveMembers(cluster, commands(steps[2]), load);
+                for (EtcdMember member : cluster.members()) {
+                    URI frontend = isOnOneHost ? member.urls().real() : loopbackFrontend(cluster, member);
+                    if (!isOnOneHost) {
+                        cluster.etcdctlWithRetry(
+                                List.of("member", "update", cluster.idOf(member), "--peer-urls=" + frontend));
+                    }
+                    member.process().kill();
+                    member.restartAt(member.urls().withReal(target(frontend)));
+                    cluster.awaitHealthy();
+                    load.awaitMore(100, ClusterScenarios.TIMEOUT);
+                }
 
                 for (EtcdMember member : cluster.members()) {
                     await().atMost(Duration.ofMinutes(2))
@@ -65,40 +78,49 @@ class InsertionIT {
         }
     }
 
-    private static List<List<String>> commands(String step) {
-        return step.lines()
-                .filter(line -> !line.startsWith("#"))
-                .map(line -> List.of(line.split(" +")))
-                .toList();
+    private void startRelayForAll(EtcdCluster cluster) {
+        String targets = cluster.members().stream()
+                .map(member -> targets(member, member.urls().real()))
+                .collect(Collectors.joining(","));
+        startRelay(cluster.member("a").urls().host(), "--targets=" + targets);
     }
 
-    /** Runs each relay command on its member's host. The plan lists the commands in member name order. */
-    private void startRelays(EtcdCluster cluster, List<List<String>> commands) {
-        for (List<String> words : commands) {
-            Host host = cluster.members().get(relays.size()).urls().host();
-            relays.add(
-                    new Relay(host, NODE, words.subList(2, words.size()), directory.resolve("relay-" + host.name())));
-        }
-        relays.forEach(Relay::awaitReady);
+    private void startRelayBeside(EtcdCluster cluster, EtcdMember member) {
+        String uplinks = cluster.members().stream()
+                .filter(other -> !other.equals(member))
+                .map(other -> other.name() + "=" + uplink(other))
+                .collect(Collectors.joining(","));
+        startRelay(
+                member.urls().host(),
+                "--local=" + member.name(),
+                "--listen-uplink=" + uplink(member),
+                "--uplinks=" + uplinks,
+                "--targets=" + targets(member, loopbackFrontend(cluster, member)));
     }
 
-    private static void moveMembers(EtcdCluster cluster, List<List<String>> commands, WriteLoad load) {
-        Iterator<EtcdMember> members = cluster.members().iterator();
-        for (List<String> words : commands) {
-            switch (words.get(0)) {
-                case "etcdctl" -> cluster.etcdctlWithRetry(words.subList(1, words.size()));
-                case "etcd" -> {
-                    EtcdMember member = members.next();
-                    member.process().kill();
-                    member.restartAt(member.urls().withReal(URI.create(words.get(words.size() - 1))));
-                }
-                case "until" -> {
-                    cluster.awaitHealthy();
-                    load.awaitMore(100, ClusterScenarios.TIMEOUT);
-                }
-                default -> throw new AssertionError("unknown command in plan: " + words);
-            }
-        }
+    private void startRelay(Host host, String... options) {
+        List<String> all = new ArrayList<>(List.of(options));
+        all.add("--target-port-offset=" + TARGET_PORT_OFFSET);
+        relays.add(new Relay(host, NODE, all, directory.resolve("relay-" + host.name())));
+    }
+
+    /** Returns the member's new and old listen URL. */
+    private static String targets(EtcdMember member, URI frontend) {
+        return member.name() + "=" + target(frontend) + "," + member.name() + "="
+                + member.urls().real();
+    }
+
+    private static URI loopbackFrontend(EtcdCluster cluster, EtcdMember member) {
+        return URI.create(
+                "http://127.0.0.1:" + (FIRST_FRONTEND_PORT + cluster.members().indexOf(member)));
+    }
+
+    private static URI target(URI frontend) {
+        return URI.create("http://127.0.0.1:" + (frontend.getPort() + TARGET_PORT_OFFSET));
+    }
+
+    private static String uplink(EtcdMember member) {
+        return "http://" + member.urls().host().address() + ":2480";
     }
 
     private static Command.Result status(EtcdMember member) {

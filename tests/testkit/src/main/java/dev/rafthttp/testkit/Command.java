@@ -98,15 +98,6 @@ public final class Command {
         return this;
     }
 
-    /**
-     * Redirects standard input from a file. By default, {@link #run} provides empty input and {@link #start} provides a
-     * pipe.
-     */
-    public Command stdin(Path file) {
-        builder.redirectInput(file.toFile());
-        return this;
-    }
-
     /** Sets the timeout for {@link #run}. The default is two minutes. */
     public Command timeout(Duration limit) {
         timeout = limit;

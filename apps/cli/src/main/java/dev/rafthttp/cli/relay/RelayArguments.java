@@ -52,12 +52,11 @@ import picocli.CommandLine.Option;
 
 /** The command-line options of a relay. */
 final class RelayArguments {
-    static final String TARGET_PORT_OFFSET = "--target-port-offset";
-    static final String TARGETS = "--targets";
-    static final String LOCAL = "--local";
-    static final String LISTEN_UPLINK = "--listen-uplink";
-    static final String UPLINKS = "--uplinks";
-
+    private static final String TARGET_PORT_OFFSET = "--target-port-offset";
+    private static final String TARGETS = "--targets";
+    private static final String LOCAL = "--local";
+    private static final String LISTEN_UPLINK = "--listen-uplink";
+    private static final String UPLINKS = "--uplinks";
     private static final String FOLLOW_MEMBERS = "--follow-members";
     private static final String MEMBER_IDS = "--member-ids";
     private static final String CLUSTER_ID = "--cluster-id";

@@ -1,4 +1,4 @@
-/** The {@code rafthttp relay} and {@code rafthttp insert} commands. */
+/** The {@code rafthttp relay} command. */
 @NullMarked
 package dev.rafthttp.cli.relay;
 

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** One member's view of the cluster membership, which may be arbitrarily stale. Immutable. */
 public record MemberList(ClusterId cluster, List<ListedMember> members) {
     /** The response size limit, which allows 1 KiB per member in a list of the maximum length. */
-    public static final int MAX_BYTES = 256 << 10;
+    static final int MAX_BYTES = 256 << 10;
 
     /**
      * The maximum number of JSON values in a response. It bounds the size of the parsed tree, which can be 40 times
@@ -58,7 +58,7 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
             throw new IllegalArgumentException(
                     "too many JSON values in the member list: " + separators + " (limit " + MAX_JSON_VALUES + ")");
         }
-        MemberList list = new MemberList(cluster, members(StrictJson.parse(ByteBuffer.wrap(body)), "id"));
+        MemberList list = new MemberList(cluster, members(StrictJson.parse(ByteBuffer.wrap(body))));
         int urls = list.members.stream()
                 .mapToInt(member -> member.peerUrls().size())
                 .sum();
@@ -69,19 +69,7 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
         return list;
     }
 
-    /**
-     * Parses the output of {@code etcdctl member list -w json}.
-     *
-     * @throws IllegalArgumentException if the output is malformed
-     */
-    public static MemberList parseEtcdctl(byte[] output) {
-        JsonObject all = object("the output", StrictJson.parse(ByteBuffer.wrap(output)));
-        return new MemberList(
-                new ClusterId(id(object("header", all.get("header")), "cluster_id")),
-                members(all.get("members"), "ID"));
-    }
-
-    private static List<ListedMember> members(@Nullable JsonElement array, String idField) {
+    private static List<ListedMember> members(@Nullable JsonElement array) {
         Map<MemberId, ListedMember> members = new LinkedHashMap<>();
         List<JsonElement> listed = elements("the member list", array);
         // Limit the number of members, because the relay may send a request for each one. This is also the maximum
@@ -93,7 +81,7 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
         for (JsonElement element : listed) {
             JsonObject json = object("a member", element);
             ListedMember member = new ListedMember(
-                    new MemberId(id(json, idField)),
+                    new MemberId(id(json)),
                     name(text(json.get("name"))),
                     elements("peerURLs", json.get("peerURLs")).stream()
                             .flatMap(url -> url(text(url)).stream())
@@ -124,13 +112,13 @@ public record MemberList(ClusterId cluster, List<ListedMember> members) {
         throw new IllegalArgumentException(label + " must be a JSON array");
     }
 
-    private static long id(JsonObject json, String field) {
-        String text = text(json.get(field));
+    private static long id(JsonObject json) {
+        String text = text(json.get("id"));
         try {
             return Long.parseUnsignedLong(text);
         } catch (NumberFormatException e) {
             throw new IllegalArgumentException(
-                    "invalid " + field + " " + LogText.quoted(text) + ": expected an unsigned 64-bit integer", e);
+                    "invalid id " + LogText.quoted(text) + ": expected an unsigned 64-bit integer", e);
         }
     }
 

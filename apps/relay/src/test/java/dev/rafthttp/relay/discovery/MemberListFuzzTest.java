@@ -7,20 +7,16 @@ import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
 import java.nio.charset.StandardCharsets;
-import java.util.function.Supplier;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** Fuzzes the parsers for etcd's and etcdctl's member lists. */
+/** Fuzzes the parser for etcd's member list. */
 public class MemberListFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 5_000;
 
     /** The Jazzer entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
-        Cost.check(input, ALLOCATED_PER_BYTE, bytes -> {
-            check(() -> MemberList.parse(Relays.CLUSTER, bytes));
-            check(() -> MemberList.parseEtcdctl(bytes));
-        });
+        Cost.check(input, ALLOCATED_PER_BYTE, MemberListFuzzTest::check);
     }
 
     @ParameterizedTest
@@ -29,10 +25,10 @@ public class MemberListFuzzTest {
         fuzzerTestOneInput(input);
     }
 
-    private static void check(Supplier<MemberList> parse) {
+    private static void check(byte[] body) {
         MemberList list;
         try {
-            list = parse.get();
+            list = MemberList.parse(Relays.CLUSTER, body);
         } catch (IllegalArgumentException rejected) {
             return;
         }
