@@ -78,7 +78,6 @@ nav:
       - reference/raft-status.md
       - reference/protocol.md
       - reference/conformance.md
-      - reference/verify-node.md
       - reference/versioning.md
       - reference/glossary.md
   - Design:

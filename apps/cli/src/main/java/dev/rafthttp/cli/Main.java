@@ -12,7 +12,6 @@ import dev.rafthttp.cli.sidecar.SidecarCommand;
 import dev.rafthttp.cli.sidecar.TestClusterCommand;
 import dev.rafthttp.cli.status.StatusCommand;
 import dev.rafthttp.cli.tap.TapCommand;
-import dev.rafthttp.cli.verify.VerifyNodeCommand;
 import java.io.PrintStream;
 import java.security.Security;
 import java.util.List;
@@ -106,7 +105,6 @@ public final class Main {
                 new TapCommand(out, stop),
                 new CheckCommand(System.in, out, err),
                 new DecodeCommand(System.in, out, err),
-                new VerifyNodeCommand(out, err, stop),
                 new MemberIdCommand(out),
                 new CompletionCommand(out, () -> commands(out, err, stop)));
     }

@@ -35,7 +35,7 @@ public final class SessionSocket implements Closeable {
     }
 
     /** @param tls a TLS socket that is layered over the channel */
-    public SessionSocket(SocketChannel channel, Socket tls) throws IOException {
+    SessionSocket(SocketChannel channel, Socket tls) throws IOException {
         this(channel, tls.getInputStream(), tls.getOutputStream());
     }
 

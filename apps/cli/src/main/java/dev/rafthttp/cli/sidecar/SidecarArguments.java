@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Command-line options shared by {@code sidecar} and {@code verify-node}. */
+/** The command-line options of a sidecar. */
 public final class SidecarArguments {
     private static final String MEMBER_ID = "--member-id";
     private static final String CLUSTER_ID = "--cluster-id";

@@ -3,16 +3,17 @@ package dev.rafthttp.kvstore.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.kvstore.command.FatalException;
 import dev.rafthttp.kvstore.command.StopSignal;
-import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.system.contract.Rule;
+import dev.rafthttp.system.contract.SimulatedCluster;
+import dev.rafthttp.system.contract.Verdict;
 import dev.rafthttp.testkit.FreeUrls;
-import dev.rafthttp.testkit.Jvm;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,12 +21,11 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** Runs {@code verify-node} against the kvstore node. */
+/** Checks the kvstore node against the client contract. */
 @Tag("nodes")
 class NodeRulesIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-    /** Contains the verify-node output. Kept if the test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
@@ -33,34 +33,24 @@ class NodeRulesIT {
     void shouldPassNodeConformanceChecks() throws Exception {
         List<URI> urls = Stream.generate(FreeUrls::next).limit(5).toList();
         String cluster = "a=" + urls.get(0) + ",b=" + urls.get(1) + ",c=" + urls.get(2);
-        List<String> verifyNode = List.of(
-                "verify-node",
-                "--name=a",
-                "--initial-cluster=" + cluster,
-                "--listen-node=" + urls.get(3),
-                "--entries=5200",
-                "--timeout=20s");
-        try (ChildProcess verification =
-                Jvm.rafthttp(List.of("-Xmx128m"), verifyNode).start(directory.resolve("report"))) {
-            // Close the node after it fails, as the node command does.
-            try (NodeProcess node = new NodeProcess(options(cluster, urls), new StopSignal())) {
-                node.start();
+        NodeOptions options = options(cluster, urls);
+        List<Long> peers = options.kvUrls().keySet().stream()
+                .filter(id -> !id.equals(options.member()))
+                .map(MemberId::value)
+                .sorted()
+                .toList();
+        try (SimulatedCluster simulated =
+                        new SimulatedCluster(options.sidecar(), options.member().value(), peers);
+                NodeProcess node = new NodeProcess(options, new StopSignal())) {
+            node.start();
 
-                await().atMost(TIMEOUT)
-                        .until(() -> node.failure().isPresent()
-                                || !verification.process().isAlive());
-
-                assertThat(node.failure()).map(FatalException::exitStatus).contains(NodeProcess.EXIT_REMOVED);
-            }
-            assertThat(verification.process().waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
-                    .isTrue();
-            assertThat(verification.output())
-                    .contains(
-                            "for the node to start an election",
-                            "passed    order",
-                            "passed    reconnect",
-                            "passed    removal",
-                            ", 0 failed,");
+            assertThat(simulated.check(Duration.ofSeconds(20), 5_200))
+                    .allSatisfy((rule, verdict) ->
+                            assertThat(verdict.kind()).as(verdict.detail()).isNotEqualTo(Verdict.Kind.FAILED))
+                    .extractingByKeys(Rule.ORDER, Rule.RECONNECT, Rule.REMOVAL)
+                    .allMatch(verdict -> verdict.kind() == Verdict.Kind.PASSED);
+            await().atMost(TIMEOUT).until(() -> node.failure().isPresent());
+            assertThat(node.failure()).map(FatalException::exitStatus).contains(NodeProcess.EXIT_REMOVED);
         }
     }
 

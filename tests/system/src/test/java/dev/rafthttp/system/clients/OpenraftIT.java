@@ -28,7 +28,7 @@ class OpenraftIT extends RaftStoreChecks {
                 .until(() -> remaining.status().get("members").getAsInt() == 3);
     }
 
-    /** Not a test here: the peers that {@code verify-node} simulates cannot make openraft's calls. */
+    /** Not a test here: the simulated peers cannot make openraft's calls. */
     @Override
     void shouldPassNodeConformanceChecks() {}
 }

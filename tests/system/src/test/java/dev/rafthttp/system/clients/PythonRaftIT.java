@@ -2,6 +2,7 @@ package dev.rafthttp.system.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.system.contract.Verdict;
 import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.Jvm;
 import java.io.IOException;
@@ -9,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -51,7 +53,7 @@ class PythonRaftIT extends RaftStoreChecks {
     }
 
     @Override
-    String verificationSummary() {
-        return " passed, 0 failed, 0 skipped";
+    Set<Verdict.Kind> acceptedVerdicts() {
+        return Set.of(Verdict.Kind.PASSED);
     }
 }

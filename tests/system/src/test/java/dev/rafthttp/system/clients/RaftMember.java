@@ -166,25 +166,6 @@ final class RaftMember implements AutoCloseable {
         return merged.keySet().stream().filter(type -> merged.get(type).getAsLong() > 0);
     }
 
-    /** Starts {@code verify-node} instead of the sidecar. */
-    void startVerification(List<RaftMember> members) throws IOException {
-        List<String> options = new ArrayList<>(List.of(
-                "verify-node",
-                "--member-id=" + id,
-                "--cluster-id=1",
-                "--listen-node=" + sidecarUrl,
-                "--timeout=30s",
-                "--entries=1200"));
-        members.forEach(member -> options.add("--peer=" + member.id + "=" + member.peers));
-        sidecar = rafthttp(options).start(directory.resolve("verify-node.log"));
-    }
-
-    /** Waits for {@code verify-node} to exit and returns its output. */
-    String awaitVerification() throws IOException, InterruptedException {
-        Objects.requireNonNull(sidecar).awaitExit(TIMEOUT.multipliedBy(2));
-        return sidecar.output();
-    }
-
     /** Sends SIGTERM to the sidecar, and returns its exit status. */
     int terminateSidecar() {
         return Objects.requireNonNull(sidecar).terminate();

@@ -6,10 +6,14 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rafthttp.system.contract.Rule;
+import dev.rafthttp.system.contract.SimulatedCluster;
+import dev.rafthttp.system.contract.Verdict;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -45,9 +49,9 @@ abstract class RaftStoreChecks {
     /** Builds the store in {@code programs} and returns the executable. */
     abstract Path build(Path programs) throws Exception;
 
-    /** Returns a substring expected in the {@code verify-node} summary line. */
-    String verificationSummary() {
-        return ", 0 failed,";
+    /** Returns the acceptable results of each check of the client contract. */
+    Set<Verdict.Kind> acceptedVerdicts() {
+        return Set.of(Verdict.Kind.PASSED, Verdict.Kind.SKIPPED);
     }
 
     /** Returns whether the store's adapter asks the sidecar to merge messages. */
@@ -104,13 +108,15 @@ abstract class RaftStoreChecks {
             members.add(new RaftMember(id, directory));
         }
         RaftMember member = members.get(0);
-        member.startVerification(members);
-        member.startNode(program, urls());
+        try (SimulatedCluster cluster = new SimulatedCluster(member.sidecarUrl(), 1, List.of(2L, 3L))) {
+            member.startNode(program, urls());
 
-        String report = member.awaitVerification();
-
-        System.out.println(report);
-        assertThat(report).contains("passed    order", "passed    removal", verificationSummary());
+            assertThat(cluster.check(Duration.ofSeconds(30), 1_200))
+                    .allSatisfy((rule, verdict) ->
+                            assertThat(verdict.kind()).as(verdict.detail()).isIn(acceptedVerdicts()))
+                    .extractingByKeys(Rule.ORDER, Rule.REMOVAL)
+                    .allMatch(verdict -> verdict.kind() == Verdict.Kind.PASSED);
+        }
         assertThat(member.awaitNodeExit()).isEqualTo(EXIT_REMOVED);
     }
 

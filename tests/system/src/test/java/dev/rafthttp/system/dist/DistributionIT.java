@@ -110,7 +110,7 @@ class DistributionIT {
     }
 
     @ParameterizedTest
-    @CsvSource({"rely, relay", "relays, relay", "sidekar, sidecar", "verify, verify-node"})
+    @CsvSource({"rely, relay", "relays, relay", "sidekar, sidecar", "member, member-id"})
     void shouldSuggestCommandWhenNameIsMisspelled(String typo, String suggestion) throws Exception {
         Result result = rafthttp(typo);
 

@@ -1,12 +1,8 @@
-package dev.rafthttp.cli.verify;
+package dev.rafthttp.system.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.cli.options.Listeners;
-import dev.rafthttp.cli.options.Probe;
-import dev.rafthttp.cli.sidecar.SidecarArguments;
-import dev.rafthttp.cli.verify.Verdict.Kind;
-import dev.rafthttp.sidecar.SidecarOptions;
+import dev.rafthttp.system.contract.Verdict.Kind;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
@@ -26,14 +22,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
-import picocli.CommandLine.Mixin;
 
 /** Verifies that each check fails only for the node that violates its rule. */
 @Tag("nodes")
 class RuleIT {
     private static final Duration STEP_TIMEOUT = Duration.ofSeconds(15);
-    private static final Duration NODE_START_TIMEOUT = Duration.ofMinutes(3);
     private static final int ENTRIES = 1_200;
 
     /**
@@ -70,36 +63,14 @@ class RuleIT {
         }
     }
 
-    @CommandLine.Command(name = "probe")
-    private static final class Parser extends Probe<SidecarOptions> {
-        @Mixin
-        private final SidecarArguments arguments = new SidecarArguments();
-
-        @Override
-        protected SidecarOptions evaluate() {
-            return arguments.options(new Listeners());
-        }
-    }
-
     private Map<Rule, Verdict> verdicts(Path program, String broken) throws IOException, InterruptedException {
         List<URI> urls = Stream.generate(FreeUrls::next).limit(5).toList();
-        SidecarOptions options = new Parser()
-                .parse("--member-id=1 --cluster-id=1 --listen-node=" + urls.get(3) + " --peer=1=" + urls.get(0)
-                        + " --peer=2=" + urls.get(1) + " --peer=3=" + urls.get(2));
-        Map<Rule, Verdict> verdicts = new EnumMap<>(Rule.class);
-        try (SimulatedCluster cluster = new SimulatedCluster(options)) {
-            cluster.start();
-            Checks checks = new Checks(cluster, STEP_TIMEOUT, ENTRIES);
+        try (SimulatedCluster cluster = new SimulatedCluster(urls.get(3), 1, List.of(2L, 3L))) {
             ChildProcess node = start(program, broken, urls);
             try (node) {
-                assertThat(cluster.fallSilent(NODE_START_TIMEOUT)).isTrue();
-                for (Rule rule : Rule.values()) {
-                    verdicts.put(rule, rule.check(checks));
-                }
-                System.out.println("verdicts for a node that violates " + broken + ": " + verdicts);
+                return cluster.check(STEP_TIMEOUT, ENTRIES);
             }
         }
-        return verdicts;
     }
 
     private ChildProcess start(Path program, String broken, List<URI> urls) throws IOException {

@@ -1,15 +1,18 @@
-package dev.rafthttp.cli.verify;
+package dev.rafthttp.system.contract;
 
-import dev.rafthttp.cli.simulation.SimulatedPeer;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.fixture.SimulatedPeer;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
-import dev.rafthttp.sidecar.SidecarOptions;
 import java.io.IOException;
+import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +27,7 @@ import java.util.function.BooleanSupplier;
  *
  * <p>Thread-safe. All mutable state is guarded by {@code this}.
  */
-final class SimulatedCluster implements AutoCloseable {
+public final class SimulatedCluster implements AutoCloseable {
     /** Heartbeat interval of the simulated leader, well below any reasonable election timeout. */
     private static final long HEARTBEAT_MILLIS = 100;
 
@@ -36,6 +39,8 @@ final class SimulatedCluster implements AutoCloseable {
 
     /** Conditions are polled, because they may depend on the sidecar. */
     private static final long POLL_MILLIS = 20;
+
+    private static final Duration NODE_START_TIMEOUT = Duration.ofMinutes(3);
 
     private final long node;
     private final SimulatedSidecar sidecar;
@@ -81,22 +86,39 @@ final class SimulatedCluster implements AutoCloseable {
         SILENT
     }
 
-    /** @param options the options of the node's sidecar, which must have at least two peers */
-    SimulatedCluster(SidecarOptions options) {
-        node = options.member().value();
-        sidecar = new SimulatedSidecar(options, this::onMessage);
-        options.cluster().peers().stream()
-                .map(peer -> peer.id().value())
-                .forEach(id -> peers.put(id, new SimulatedPeer(id, entry -> {})));
-        firstId = peers.keySet().iterator().next();
+    /**
+     * Listens in place of the node's sidecar.
+     *
+     * @param node the member ID of the node under test
+     * @param peerIds the IDs of the other members, at least two
+     */
+    public SimulatedCluster(URI sidecarUrl, long node, List<Long> peerIds) throws IOException {
+        this.node = node;
+        peerIds.forEach(id -> peers.put(id, new SimulatedPeer(id, entry -> {})));
+        firstId = peerIds.get(0);
         first = peers.values().iterator().next();
-    }
-
-    /** @throws dev.rafthttp.admin.config.CannotRunException if the sidecar's URL cannot be bound */
-    void start() {
-        sidecar.start();
+        sidecar = new SimulatedSidecar(this::onMessage);
+        sidecar.start(sidecarUrl);
         var ignored = timer.scheduleWithFixedDelay(
                 this::heartbeat, HEARTBEAT_MILLIS, HEARTBEAT_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    /**
+     * Waits for the node to start an election, and checks every rule. The last check removes the node's member.
+     *
+     * @param timeout the time limit for each step, which must exceed the node's election timeout
+     * @param entries the number of entries after which the node compacts its log
+     */
+    public Map<Rule, Verdict> check(Duration timeout, int entries) throws InterruptedException {
+        assertThat(fallSilent(NODE_START_TIMEOUT))
+                .as("the node starts an election")
+                .isTrue();
+        Checks checks = new Checks(this, timeout, entries);
+        Map<Rule, Verdict> verdicts = new EnumMap<>(Rule.class);
+        for (Rule rule : Rule.values()) {
+            verdicts.put(rule, rule.check(checks));
+        }
+        return verdicts;
     }
 
     SimulatedSidecar sidecar() {
@@ -356,7 +378,7 @@ final class SimulatedCluster implements AutoCloseable {
     }
 
     @Override
-    public void close() throws IOException {
+    public void close() {
         timer.shutdownNow();
         sidecar.close();
     }

@@ -1,10 +1,8 @@
-package dev.rafthttp.cli.verify;
+package dev.rafthttp.system.contract;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import dev.rafthttp.DropReason;
-import dev.rafthttp.cli.verify.SimulatedCluster.Follower;
-import dev.rafthttp.cli.verify.SimulatedSidecar.Connection;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.End;
 import dev.rafthttp.session.Goodbye;
@@ -13,6 +11,8 @@ import dev.rafthttp.session.Loss;
 import dev.rafthttp.session.Membership;
 import dev.rafthttp.session.SnapshotOffer;
 import dev.rafthttp.session.ToNode;
+import dev.rafthttp.system.contract.SimulatedCluster.Follower;
+import dev.rafthttp.system.contract.SimulatedSidecar.Connection;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -132,7 +132,7 @@ final class Checks {
         lead();
         Optional<Membership> membership = sidecar.membership();
         int sessions = sidecar.sessions();
-        sidecar.write(SimulatedSidecar.goodbye(Goodbye.Reason.REASON_SHUTDOWN, "verify-node ended the session"));
+        sidecar.write(SimulatedSidecar.goodbye(Goodbye.Reason.REASON_SHUTDOWN, "the check ended the session"));
         require(await(() -> sidecar.sessions() > sessions), "The node did not reconnect after a sidecar shutdown.");
         require(cluster.lead(timeout), "The node reconnected, but stopped responding to the leader.");
         if (membership.isEmpty()) {
@@ -223,7 +223,7 @@ final class Checks {
             assume(
                     awaitSnapshot(),
                     "The node did not send a snapshot to a follower with an empty log. If the node has not compacted"
-                            + " its log yet, increase " + VerifyNodeCommand.ENTRIES + ".");
+                            + " its log yet, append more entries.");
             // Appends that were sent before the snapshot may still be in flight.
             cluster.observe();
             int sessions = sidecar.sessions();
@@ -233,7 +233,7 @@ final class Checks {
                     cluster.toFirst().isEmpty() || sidecar.sessions() > sessions,
                     "The node resumed replication before its snapshot had a result.");
             resumes("had been accepted", () -> sidecar.completeSnapshots(""));
-            resumes("had failed", () -> sidecar.completeSnapshots("verify-node rejected the snapshot"));
+            resumes("had failed", () -> sidecar.completeSnapshots("the check rejected the snapshot"));
             resumes("had ended with its session", this::endSession);
         });
         return "The node resumed replication after an accepted, a failed and an interrupted snapshot.";
@@ -300,7 +300,7 @@ final class Checks {
     String removal() throws Violation, Inconclusive, InterruptedException {
         lead();
         int sessions = sidecar.sessions();
-        sidecar.write(SimulatedSidecar.goodbye(Goodbye.Reason.REASON_REMOVED, "verify-node removed the member"));
+        sidecar.write(SimulatedSidecar.goodbye(Goodbye.Reason.REASON_REMOVED, "the check removed the member"));
         // A node that ignores the goodbye reconnects after its read timeout at the latest.
         require(
                 !cluster.await(SILENCE.plusSeconds(2), () -> sidecar.sessions() > sessions),

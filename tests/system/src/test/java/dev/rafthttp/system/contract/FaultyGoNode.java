@@ -1,4 +1,4 @@
-package dev.rafthttp.cli.verify;
+package dev.rafthttp.system.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

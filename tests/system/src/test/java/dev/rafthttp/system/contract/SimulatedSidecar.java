@@ -1,10 +1,6 @@
-package dev.rafthttp.cli.verify;
+package dev.rafthttp.system.contract;
 
-import dev.rafthttp.admin.config.ApiSettings;
-import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.admin.config.SidecarAddress;
 import dev.rafthttp.cli.attach.SessionSocket;
-import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.session.FromNode;
 import dev.rafthttp.session.Goodbye;
@@ -15,18 +11,12 @@ import dev.rafthttp.session.RaftMessage;
 import dev.rafthttp.session.Result;
 import dev.rafthttp.session.ToNode;
 import dev.rafthttp.session.Welcome;
-import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.session.SessionApi;
 import java.io.IOException;
-import java.net.SocketAddress;
-import java.net.StandardProtocolFamily;
-import java.net.UnixDomainSocketAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.security.MessageDigest;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
@@ -48,7 +38,8 @@ import org.slf4j.LoggerFactory;
 final class SimulatedSidecar implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SimulatedSidecar.class);
 
-    private final SidecarOptions options;
+    private static final int MAX_MESSAGE_BYTES = 16 << 20;
+
     private final BiConsumer<Long, Message> listener;
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final AtomicInteger sessions = new AtomicInteger();
@@ -59,7 +50,6 @@ final class SimulatedSidecar implements AutoCloseable {
 
     private volatile @Nullable Connection session;
     private volatile Optional<Membership> membership = Optional.empty();
-    private volatile Optional<Path> socketFile = Optional.empty();
 
     /** One upgraded connection. */
     static final class Connection {
@@ -123,31 +113,21 @@ final class SimulatedSidecar implements AutoCloseable {
     }
 
     /** @param listener receives each message and snapshot outside a group, with the ID of its recipient */
-    SimulatedSidecar(SidecarOptions options, BiConsumer<Long, Message> listener) {
-        this.options = options;
+    SimulatedSidecar(BiConsumer<Long, Message> listener) {
         this.listener = listener;
     }
 
-    /** @throws CannotRunException if the URL cannot be bound */
-    void start() {
-        SocketAddress address = SidecarAddress.socketAddress(options.api().listen());
-        try {
-            ServerSocketChannel server = address instanceof UnixDomainSocketAddress
-                    ? ServerSocketChannel.open(StandardProtocolFamily.UNIX)
-                    : ServerSocketChannel.open();
-            server.bind(address);
-            socketFile = SidecarAddress.socket(options.api().listen());
-            execute(() -> {
-                try (server) {
-                    while (true) {
-                        SocketChannel channel = server.accept();
-                        execute(() -> serve(channel));
-                    }
+    void start(URI url) throws IOException {
+        ServerSocketChannel server =
+                ServerSocketChannel.open().bind(new InetSocketAddress(url.getHost(), url.getPort()));
+        execute(() -> {
+            try (server) {
+                while (true) {
+                    SocketChannel channel = server.accept();
+                    execute(() -> serve(channel));
                 }
-            });
-        } catch (IOException e) {
-            throw new CannotRunException("cannot listen on " + options.api().listen() + ": " + e.getMessage(), e);
-        }
+            }
+        });
     }
 
     private void execute(Task task) {
@@ -163,33 +143,14 @@ final class SimulatedSidecar implements AutoCloseable {
 
     private void serve(SocketChannel channel) throws IOException {
         try (channel) {
-            ApiSettings api = options.api();
-            SessionSocket socket = api.tls().isEmpty()
-                    ? new SessionSocket(channel)
-                    : new SessionSocket(
-                            channel,
-                            TlsMaterial.load(api.tls().get())
-                                    .newContext()
-                                    .getSocketFactory()
-                                    .createSocket(channel.socket(), null, true));
-            String request = socket.readHeaders();
-            if (!isAuthorized(request)) {
-                socket.writeHeaders("HTTP/1.1 401 Unauthorized", "Content-Length: 0\r\n");
-            } else if (!request.startsWith("GET " + SessionApi.PATH + " ")) {
+            SessionSocket socket = new SessionSocket(channel);
+            if (!socket.readHeaders().startsWith("GET " + SessionApi.PATH + " ")) {
                 socket.writeHeaders("HTTP/1.1 404 Not Found", "Content-Length: 0\r\n");
             } else {
                 socket.writeHeaders("HTTP/1.1 101 Switching Protocols", "");
                 serve(new Connection(socket, socket.read(FromNode.parser())));
             }
         }
-    }
-
-    private boolean isAuthorized(String request) {
-        return options.api().token().stream()
-                .map(token -> token.get().getBytes(StandardCharsets.US_ASCII))
-                .allMatch(token -> request.lines()
-                        .map(line -> line.replaceFirst("(?i)^authorization: *bearer +", ""))
-                        .anyMatch(value -> MessageDigest.isEqual(token, value.getBytes(StandardCharsets.US_ASCII))));
     }
 
     private void serve(Connection connection) throws IOException {
@@ -220,19 +181,10 @@ final class SimulatedSidecar implements AutoCloseable {
     }
 
     private synchronized void open(Connection connection, Hello hello) {
-        if (hello.getMember() != options.member().value()
-                || hello.getCluster() != options.cluster().id().value()) {
-            connection.write(goodbye(
-                    Goodbye.Reason.REASON_WRONG_MEMBER,
-                    "verify-node expects member " + options.member() + " of cluster "
-                            + options.cluster().id()));
-            return;
-        }
         endSession();
         connection.write(ToNode.newBuilder()
-                .setWelcome(Welcome.newBuilder()
-                        .setSession(sessions.get() + 1L)
-                        .setMaxMessageBytes(options.transport().maxMessageBytes())));
+                .setWelcome(
+                        Welcome.newBuilder().setSession(sessions.get() + 1L).setMaxMessageBytes(MAX_MESSAGE_BYTES)));
         if (hello.hasMembership()) {
             apply(connection, hello.getMembership());
         }
@@ -313,11 +265,8 @@ final class SimulatedSidecar implements AutoCloseable {
     }
 
     @Override
-    public void close() throws IOException {
+    public void close() {
         // An interrupt closes the channel on which a thread is blocked.
         threads.shutdownNow();
-        if (socketFile.isPresent()) {
-            Files.deleteIfExists(socketFile.get());
-        }
     }
 }
