@@ -216,7 +216,7 @@ func (t *Transport) observeTerm(term uint64) {
 }
 
 // isStale reports whether a leader's request may contain a later leader's entries or commit index. Raft's replication
-// goroutines outlive their term, and then send those under the old one. The safety checker cannot judge such a request.
+// goroutines outlive their term, and then send those under the old one. The safety checker cannot interpret such a request.
 func (t *Transport) isStale(term, lastLogTerm uint64) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

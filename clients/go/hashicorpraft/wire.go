@@ -73,7 +73,7 @@ type header struct {
 	err         []byte // why the call failed
 	probe       bool   // a probe, or the response that the probed request has not arrived
 	largeAppend bool   // a MsgSnap whose data is a MsgApp
-	unchecked   bool   // the safety checker cannot judge the message; not decoded
+	unchecked   bool   // the safety checker cannot interpret the message; not decoded
 }
 
 // A layout describes a protobuf message for both encoding and decoding. Element n is the location of field n: a pointer
