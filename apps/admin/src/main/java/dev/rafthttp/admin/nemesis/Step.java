@@ -32,6 +32,8 @@ enum Step {
         @Override
         void apply(Run run) throws InterruptedException {
             run.note("isolate leader %s, and hold vote requests until two members compete", run.leader());
+            // A follower that has just caught up still lacks the latest entries, and would not win a pre-vote.
+            run.pause(0.5);
             run.isolate(run.leader());
             run.add(hold().votes(), hold().with("types", MessageType.MsgPreVoteResp));
             for (int attempt = 0; attempt < 4; attempt++) {
