@@ -35,8 +35,6 @@ final class FaultyGoNode {
                     "switch kind {\ncase 0:\nif Breaks(\"unknown\") { return errors.New(\"unknown frame\") }\n",
                     "s.enqueueControl(pingFrame)",
                     "if !Breaks(\"ping\") { s.enqueueControl(pingFrame) }",
-                    "s.conn.readTimeout = silenceTimeout",
-                    "if !Breaks(\"timeout\") { s.conn.readTimeout = silenceTimeout }",
                     "c.session = s //",
                     "if Breaks(\"reconnect\") && c.maxMessage > 0 { c.membership = membership{} }\nc.session = s //",
                     "go s.receiveSnapshot(id, snapshot)",
@@ -45,6 +43,10 @@ final class FaultyGoNode {
                     "case toNodeLoss:\nif Breaks(\"loss\") { return nil }\n",
                     "s.recipients[m.Member] = true",
                     "if !Breaks(\"unreachable\") { s.recipients[m.Member] = true }"),
+            CLIENT.resolve("conn.go"),
+            Map.of(
+                    "for range silenceTimeout / pingInterval {",
+                    "for i := time.Duration(0); i < silenceTimeout / pingInterval || Breaks(\"timeout\"); i++ {"),
             CLIENT.resolve("client.go"),
             Map.of(
                     "\t\tif s == nil {\n",
@@ -53,11 +55,13 @@ final class FaultyGoNode {
                     "case errors.Is(err, ErrRemoved) && !Breaks(\"removal\"),"),
             CLIENT.resolve("adapter/adapter.go"),
             Map.of(
-                    "\tif h.proposals != nil &&",
+                    "\tif kind := h.codec.Type(e.Message);",
                     """
                     if sidecar.Breaks("order") && h.codec.Type(e.Message) == msgApp { go h.node.Step(ctx, e); return nil }
                     if sidecar.Breaks("stale") { ctx = context.Background() }
-                    if !sidecar.Breaks("proposals") && h.proposals != nil &&""",
+                    if kind := h.codec.Type(e.Message);""",
+                    "kind == msgProp &&",
+                    "kind == msgProp && !sidecar.Breaks(\"proposals\") &&",
                     "c.h.node.ReportSnapshot(e, err)",
                     "if err == nil || !sidecar.Breaks(\"snapshot\") { c.h.node.ReportSnapshot(e, err) }"),
             // Raise the election timeout so that the node stays leader across a new session on a busy machine.
