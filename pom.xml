@@ -50,7 +50,7 @@
     <module>apps/relay</module>
     <module>apps/cli</module>
     <module>apps/junit</module>
-    <module>examples/kvstore</module>
+    <module>examples/microraft</module>
     <module>examples/junit</module>
     <module>apps/dist</module>
     <module>tests/system</module>

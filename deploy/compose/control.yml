@@ -1,9 +1,9 @@
-# The control group for docs/design/cluster-tests.md: examples/go-raft on etcd's own transport, without sidecars.
+# The control group for docs/design/cluster-tests.md: examples/etcd-raft on etcd's own transport, without sidecars.
 #
 #   docker compose -f deploy/compose/control.yml up
 #   curl -X PUT -d hello http://127.0.0.1:8481/kv/greeting
 #
-# RAFT_NODE=hashicorp with TRANSPORT=tcp selects examples/go-raft/hashicorp on NetworkTransport instead. PORT_PREFIX
+# RAFT_NODE=hashicorp with TRANSPORT=tcp selects examples/hashicorp-raft on NetworkTransport instead. PORT_PREFIX
 # replaces the 848 in the published ports.
 #
 # Each node listens on the host name in its peer URL, which extra_hosts maps to 0.0.0.0.

@@ -4,8 +4,8 @@
 #   curl -X PUT -d hello http://127.0.0.1:8181/kv/greeting
 #   curl http://127.0.0.1:8183/kv/greeting
 #
-# RAFT_NODE selects the store: go (examples/go-raft), sharded (examples/go-raft/sharded, 64 groups), hashicorp
-# (examples/go-raft/hashicorp), rust (examples/rust-raft) or openraft (examples/openraft).
+# RAFT_NODE selects the store: go (examples/etcd-raft), sharded (examples/etcd-raft/sharded, 64 groups), hashicorp
+# (examples/hashicorp-raft), rust (examples/raft-rs) or openraft (examples/openraft).
 # PORT_PREFIX replaces the 818 in the published ports, and SIDECAR_JAVA_OPTS sets JVM options.
 #
 # Nodes connect to their sidecars over Unix sockets. The fault tests in docs/design/cluster-tests.md use this file.

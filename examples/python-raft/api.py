@@ -1,4 +1,4 @@
-"""The store's client-facing HTTP API, identical to the one in examples/go-raft."""
+"""The store's client-facing HTTP API, identical to the one in examples/etcd-raft."""
 
 import queue
 import threading

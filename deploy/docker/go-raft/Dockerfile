@@ -1,4 +1,4 @@
-# The examples/go-raft key-value store, for deploy/compose/raft.yml.
+# The examples/etcd-raft key-value store, for deploy/compose/raft.yml.
 # BUILD_IMAGE must contain either Go or a prebuilt store, which .ci/cluster-tests uses for offline builds.
 ARG BUILD_IMAGE=golang:1.26-bookworm
 ARG BASE_IMAGE=debian:bookworm-slim
@@ -6,8 +6,8 @@ ARG BASE_IMAGE=debian:bookworm-slim
 FROM ${BUILD_IMAGE} AS build
 WORKDIR /sources
 COPY clients/go clients/go
-COPY examples/go-raft examples/go-raft
-RUN [ -x /usr/local/bin/raft-node ] || CGO_ENABLED=0 go build -C examples/go-raft -o /usr/local/bin/raft-node .
+COPY examples/etcd-raft examples/etcd-raft
+RUN [ -x /usr/local/bin/raft-node ] || CGO_ENABLED=0 go build -C examples/etcd-raft -o /usr/local/bin/raft-node .
 
 FROM ${BASE_IMAGE}
 COPY --from=build /usr/local/bin/raft-node /usr/local/bin/raft-node

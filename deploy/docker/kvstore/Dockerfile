@@ -1,4 +1,4 @@
-# The examples/kvstore key-value store, for docker-compose.yml and deploy/kubernetes. Accepts the same build arguments
+# The examples/microraft key-value store, for docker-compose.yml and deploy/kubernetes. Accepts the same build arguments
 # as the root Dockerfile.
 ARG BASE_IMAGE=eclipse-temurin:25-jre
 ARG BUILD_IMAGE=maven:3-eclipse-temurin-17
@@ -8,10 +8,10 @@ ARG ARCHIVE=built
 WORKDIR /sources
 COPY . .
 RUN if [ "$ARCHIVE" != packaged ]; then \
-        mvn -B -q -ntp -Dmaven.test.skip clean package -pl examples/kvstore -am; \
+        mvn -B -q -ntp -Dmaven.test.skip clean package -pl examples/microraft -am; \
     fi \
     && mkdir -p /opt/kvstore/target \
-    && cd examples/kvstore \
+    && cd examples/microraft \
     && cp -r bin ../../deploy/docker/healthcheck /opt/kvstore \
     && cp -r target/lib target/rafthttp-kvstore-*.jar /opt/kvstore/target
 

@@ -6,7 +6,7 @@ ARG BASE_IMAGE=debian:bookworm-slim
 FROM ${BUILD_IMAGE} AS build
 WORKDIR /sources
 COPY clients/rust clients/rust
-COPY examples/rust-raft examples/rust-raft
+COPY examples/raft-rs examples/raft-rs
 COPY examples/openraft examples/openraft
 RUN [ -x /usr/local/bin/raft-node ] \
     || { cargo build --release --manifest-path examples/openraft/Cargo.toml \

@@ -1,4 +1,4 @@
-# The examples/rust-raft key-value store, for deploy/compose/raft.yml.
+# The examples/raft-rs key-value store, for deploy/compose/raft.yml.
 # BUILD_IMAGE must contain either Rust or a prebuilt store, which .ci/cluster-tests uses for offline builds.
 ARG BUILD_IMAGE=rust:1-bookworm
 ARG BASE_IMAGE=debian:bookworm-slim
@@ -6,10 +6,10 @@ ARG BASE_IMAGE=debian:bookworm-slim
 FROM ${BUILD_IMAGE} AS build
 WORKDIR /sources
 COPY clients/rust clients/rust
-COPY examples/rust-raft examples/rust-raft
+COPY examples/raft-rs examples/raft-rs
 RUN [ -x /usr/local/bin/raft-node ] \
-    || { cargo build --release --manifest-path examples/rust-raft/Cargo.toml \
-        && cp examples/rust-raft/target/release/rust-raft /usr/local/bin/raft-node; }
+    || { cargo build --release --manifest-path examples/raft-rs/Cargo.toml \
+        && cp examples/raft-rs/target/release/raft-rs-store /usr/local/bin/raft-node; }
 
 FROM ${BASE_IMAGE}
 COPY --from=build /usr/local/bin/raft-node /usr/local/bin/raft-node

@@ -1,13 +1,13 @@
-//! A replicated key-value store built on openraft, with the options and the HTTP API of examples/rust-raft. See
+//! A replicated key-value store built on openraft, with the options and the HTTP API of examples/raft-rs. See
 //! docs/guides/your-raft-library.md for how to run a cluster.
 
 mod disk;
-#[path = "../../rust-raft/src/http.rs"]
+#[path = "../../raft-rs/src/http.rs"]
 mod http;
 mod machine;
-#[path = "../../rust-raft/src/process.rs"]
+#[path = "../../raft-rs/src/process.rs"]
 mod process;
-#[path = "../../rust-raft/src/record.rs"]
+#[path = "../../raft-rs/src/record.rs"]
 mod record;
 mod store;
 

@@ -51,10 +51,10 @@ final class ClusterCommand implements Callable<Integer> {
     @Option(
             names = "--node",
             paramLabel = "TYPE",
-            description = "node type for the kv cluster: microraft (rafthttp node), go (examples/go-raft),"
-                    + " sharded (go-raft's sharded store), rust (examples/rust-raft), openraft (examples/openraft),"
-                    + " hashicorp (examples/go-raft/hashicorp), control-hashicorp (on NetworkTransport) or control"
-                    + " (go-raft on etcd's transport); repeatable;"
+            description = "node type for the kv cluster: microraft (rafthttp node), go (examples/etcd-raft),"
+                    + " sharded (etcd-raft's sharded store), rust (examples/raft-rs), openraft (examples/openraft),"
+                    + " hashicorp (examples/hashicorp-raft), control-hashicorp (on NetworkTransport) or control"
+                    + " (etcd-raft on etcd's transport); repeatable;"
                     + " implies --cluster=kv unless --cluster is set (default: microraft)")
     private List<String> nodes = List.of();
 

@@ -14,7 +14,7 @@ enum Kind {
         }
     },
 
-    /** Nodes from {@code examples/go-raft}, each with a sidecar. */
+    /** Nodes from {@code examples/etcd-raft}, each with a sidecar. */
     KV_GO("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=go") {
         @Override
         Store store(Http http, int member) {
@@ -22,7 +22,7 @@ enum Kind {
         }
     },
 
-    /** Nodes from {@code examples/go-raft/sharded}, each with 64 groups behind one sidecar. */
+    /** Nodes from {@code examples/etcd-raft/sharded}, each with 64 groups behind one sidecar. */
     KV_SHARDED("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=sharded", "PORT_PREFIX=828") {
         @Override
         Store store(Http http, int member) {
@@ -30,7 +30,7 @@ enum Kind {
         }
     },
 
-    /** Nodes from {@code examples/rust-raft}, each with a sidecar. */
+    /** Nodes from {@code examples/raft-rs}, each with a sidecar. */
     KV_RUST("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=rust", "PORT_PREFIX=838") {
         @Override
         Store store(Http http, int member) {
@@ -47,7 +47,7 @@ enum Kind {
     },
 
     /**
-     * Nodes from {@code examples/go-raft} that use etcd's transport. They have no sidecar, so sidecar faults are
+     * Nodes from {@code examples/etcd-raft} that use etcd's transport. They have no sidecar, so sidecar faults are
      * applied to the node instead.
      */
     CONTROL("deploy/compose/control.yml", "node", "node") {
@@ -57,7 +57,7 @@ enum Kind {
         }
     },
 
-    /** Nodes from {@code examples/go-raft/hashicorp}, each with a sidecar. */
+    /** Nodes from {@code examples/hashicorp-raft}, each with a sidecar. */
     KV_HASHICORP("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=hashicorp", "PORT_PREFIX=878") {
         @Override
         Store store(Http http, int member) {

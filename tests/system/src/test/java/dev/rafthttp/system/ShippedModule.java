@@ -27,7 +27,7 @@ enum ShippedModule {
     RELAY("apps/relay", ADMIN),
     JUNIT("apps/junit", RELAY),
     CLI("apps/cli", SIDECAR, RELAY),
-    KVSTORE("examples/kvstore", MICRORAFT);
+    KVSTORE("examples/microraft", MICRORAFT);
 
     /** The main classes of all modules. */
     static final JavaClasses CLASSES = new ClassFileImporter()

@@ -37,7 +37,7 @@ import java.util.stream.Stream;
 import org.awaitility.core.ConditionTimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Runs three {@code examples/go-raft} processes, each with a proxy if the transport needs one. */
+/** Runs three {@code examples/etcd-raft} processes, each with a proxy if the transport needs one. */
 final class GoStore implements Store {
     private static final int MEMBERS = 3;
     private static final int NO_LEADER = -1;
@@ -108,11 +108,11 @@ final class GoStore implements Store {
 
     /** Builds the store. {@code store.mod} replaces the sidecar client with the alternative transports. */
     private static Path build(StoreKind kind) {
-        Path sources = Checkout.resolve(kind.isHashicorp() ? "examples/go-raft/hashicorp" : "examples/go-raft");
+        Path sources = Checkout.resolve(kind.isHashicorp() ? "examples/hashicorp-raft" : "examples/etcd-raft");
         Path program = Checkout.resolve("tests/bench/target/" + kind);
         Path module = kind.hasSidecars() || kind.isHashicorp()
                 ? sources.resolve("go.mod")
-                : Checkout.resolve("tests/bench/peers/go-raft/store.mod");
+                : Checkout.resolve("tests/bench/peers/etcd-raft/store.mod");
         Command.of("go", "build", "-modfile=" + module, "-o", program)
                 .in(sources)
                 .timeout(Duration.ofMinutes(20))

@@ -31,10 +31,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Runs the unmodified programs in examples/, each with its own sidecar. */
+/** Runs the unmodified programs in examples/minimal, each with its own sidecar. */
 @Tag("nodes")
 class ExamplesIT extends SidecarFixture {
-    private static final Path EXAMPLES = Checkout.resolve("examples");
+    private static final Path EXAMPLES = Checkout.resolve("examples/minimal");
     private static final String CLASS_PATH = System.getProperty("java.class.path");
     private static final String BEATS = "3";
     /** The timeout for an example program, including its compile time. */
@@ -94,7 +94,7 @@ class ExamplesIT extends SidecarFixture {
             private Path built() throws Exception {
                 Path program = programs.resolve("node-in-go").toAbsolutePath();
                 if (!Files.exists(program)) {
-                    Toolchains.go("examples/go", "build", "-o", program.toString(), ".")
+                    Toolchains.go("examples/minimal/go", "build", "-o", program.toString(), ".")
                             .check();
                 }
                 return program;

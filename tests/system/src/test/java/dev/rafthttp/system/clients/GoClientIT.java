@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Runs the tests of the Go client, its adapters, and the Go example stores. */
 class GoClientIT {
     @ParameterizedTest
-    @ValueSource(strings = {"clients/go", "clients/go/etcdraft", "clients/go/etcdraft36", "examples/go-raft"})
+    @ValueSource(strings = {"clients/go", "clients/go/etcdraft", "clients/go/etcdraft36", "examples/etcd-raft"})
     void shouldPassGoTests(String module) throws Exception {
         Toolchains.go(module, "test", "-vet=all", "-count=1", "./...").check();
     }

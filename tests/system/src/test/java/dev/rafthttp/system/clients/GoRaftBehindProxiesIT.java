@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests examples/go-raft with a default-configured nginx in front of each sidecar. */
+/** Tests examples/etcd-raft with a default-configured nginx in front of each sidecar. */
 @Tag("network")
 class GoRaftBehindProxiesIT {
     private static final int WRITES = 200;

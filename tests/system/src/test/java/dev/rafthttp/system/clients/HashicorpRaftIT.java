@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests examples/go-raft/hashicorp. {@link GoClientIT} runs the tests of its transport. */
+/** Tests examples/hashicorp-raft. {@link GoClientIT} runs the tests of its transport. */
 @Tag("nodes")
 class HashicorpRaftIT {
     private final List<RaftMember> members = new ArrayList<>();
@@ -30,7 +30,7 @@ class HashicorpRaftIT {
 
     private Path build() {
         Path program = directory.toAbsolutePath().resolve("hashicorp");
-        Toolchains.go("examples/go-raft/hashicorp", "build", "-o", program, ".").check();
+        Toolchains.go("examples/hashicorp-raft", "build", "-o", program, ".").check();
         return program;
     }
 

@@ -1,5 +1,6 @@
 package dev.rafthttp.system.clients;
 
+import java.nio.file.Files;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -76,11 +77,13 @@ class RollingUpgradeIT {
         members.forEach(RaftMember::close);
     }
 
-    /** Upgrades the nodes and sidecars of an examples/go-raft/sharded cluster under write load. */
+    /** Upgrades the nodes and sidecars of an examples/etcd-raft/sharded cluster under write load. */
     @Test
     void shouldKeepWritesDuringRollingUpgrade() throws IOException {
-        Path oldNode = build(baseline().resolve("examples/go-raft").toString(), "old-node");
-        Path newNode = build("examples/go-raft", "new-node");
+        // The example has another name in baselines from before the first release.
+        String example = Files.exists(baseline().resolve("examples/go-raft")) ? "go-raft" : "etcd-raft";
+        Path oldNode = build(baseline().resolve("examples/" + example).toString(), "old-node");
+        Path newNode = build("examples/etcd-raft", "new-node");
         for (String id : List.of("a", "b", "c")) {
             addMember(id);
         }

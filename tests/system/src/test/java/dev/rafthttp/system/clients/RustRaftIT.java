@@ -4,14 +4,14 @@ import dev.rafthttp.testkit.Toolchains;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 
-/** Tests examples/rust-raft, which uses raft-rs. */
+/** Tests examples/raft-rs, which uses raft-rs. */
 @Tag("rust")
 class RustRaftIT extends RaftStoreChecks {
-    private static final String CRATE = "examples/rust-raft";
+    private static final String CRATE = "examples/raft-rs";
 
     @Override
     Path build(Path programs) throws Exception {
         Toolchains.cargo(CRATE, programs, "build").check();
-        return programs.resolve("debug/rust-raft");
+        return programs.resolve("debug/raft-rs-store");
     }
 }

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests examples/go-raft/sharded with 1,000 groups, three members and 10 Hz heartbeats. The sidecars run in their own
+ * Tests examples/etcd-raft/sharded with 1,000 groups, three members and 10 Hz heartbeats. The sidecars run in their own
  * network namespace so that their traffic can be measured. Each test prints its measurements.
  */
 @Tag("nodes")
@@ -64,7 +64,7 @@ class ShardedStoreIT {
     @BeforeEach
     void prepare() throws IOException {
         program = directory.resolve("sharded").toAbsolutePath();
-        Toolchains.go("examples/go-raft", "build", "-o", program, "./sharded").check();
+        Toolchains.go("examples/etcd-raft", "build", "-o", program, "./sharded").check();
         network = new Loopback();
         for (String id : List.of("a", "b", "c")) {
             members.add(new RaftMember(

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Runs seeded membership change sequences against examples/go-raft with default sidecar options. */
+/** Runs seeded membership change sequences against examples/etcd-raft with default sidecar options. */
 @Tag("nodes")
 class SidecarSequencesIT {
     @TempDir
@@ -37,12 +37,12 @@ class SidecarSequencesIT {
 
     @BeforeAll
     static void build() throws Exception {
-        Toolchains.go("examples/go-raft", "build", "-o", program().toString(), ".")
+        Toolchains.go("examples/etcd-raft", "build", "-o", program().toString(), ".")
                 .check();
     }
 
     private static Path program() {
-        return programs.toAbsolutePath().resolve("go-raft");
+        return programs.toAbsolutePath().resolve("etcd-raft");
     }
 
     @ParameterizedTest

@@ -11,11 +11,11 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /**
- * Builds examples/go-raft with bugs injected into its client. At run time, the {@code FAULT} environment variable
+ * Builds examples/etcd-raft with bugs injected into its client. At run time, the {@code FAULT} environment variable
  * selects the rule to violate.
  */
 final class FaultyGoNode {
-    private static final String MODULE = "examples/go-raft";
+    private static final String MODULE = "examples/etcd-raft";
     private static final Path CLIENT = Checkout.resolve("clients/go");
     private static final Path STORE = Checkout.resolve(MODULE).resolve("store.go");
 
@@ -89,7 +89,7 @@ final class FaultyGoNode {
         }
         JsonObject overlay = new JsonObject();
         overlay.add("Replace", replace);
-        Path program = directory.resolve("faulty-go-raft");
+        Path program = directory.resolve("faulty-etcd-raft");
         Toolchains.go(
                         MODULE,
                         "build",

@@ -76,9 +76,9 @@ class CheckoutIT {
     @Test
     void shouldBuildAndRunKvstoreForDemoCommand() throws IOException {
         maven("""
-                mkdir -p examples/kvstore/bin examples/kvstore/target
-                printf '#!/bin/sh\\necho kvstore as $KVSTORE_COMMAND_NAME "$@"\\n' >examples/kvstore/bin/kvstore
-                chmod +x examples/kvstore/bin/kvstore
+                mkdir -p examples/microraft/bin examples/microraft/target
+                printf '#!/bin/sh\\necho kvstore as $KVSTORE_COMMAND_NAME "$@"\\n' >examples/microraft/bin/kvstore
+                chmod +x examples/microraft/bin/kvstore
                 """);
 
         assertThat(rafthttp("demo").stdout()).isEqualTo("kvstore as rafthttp demo\n");

@@ -140,7 +140,7 @@ class DocumentedCommandsIT {
                 case $1 in demo | node) exec '%s' "$@" ;; esac
                 exec '%s' "$@"
                 """.formatted(
-                        CHECKOUT.resolve("examples/kvstore/bin/kvstore"), home.resolve("bin/rafthttp")));
+                        CHECKOUT.resolve("examples/microraft/bin/kvstore"), home.resolve("bin/rafthttp")));
         Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwx------"));
         Files.createDirectories(tree.resolve("apps/dist/target/rafthttp"));
         Files.createSymbolicLink(tree.resolve("apps/dist/target/rafthttp/lib"), home.resolve("lib"));

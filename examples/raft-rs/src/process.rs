@@ -7,7 +7,7 @@ use rafthttp_sidecar::{Config, Error};
 
 pub type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
-/// The same options as in examples/go-raft, in the form `--name=value`.
+/// The same options as in examples/etcd-raft, in the form `--name=value`.
 pub struct Options {
     pub member: u64,
     pub urls: BTreeMap<u64, String>,

@@ -1,4 +1,4 @@
-// A minimal node that exchanges heartbeats through a rafthttp sidecar. For a node that runs Raft, see examples/go-raft.
+// A minimal node that exchanges heartbeats through a rafthttp sidecar. For a node that runs Raft, see examples/etcd-raft.
 //
 //	go run . [-node http://127.0.0.1:2381] [-beats N]
 //

@@ -12,8 +12,8 @@ import (
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
-	"rafthttp-example/go-raft/internal/server"
-	"rafthttp-example/go-raft/internal/wal"
+	"rafthttp-example/etcd-raft/internal/wal"
+	"rafthttp-example/etcd-raft/server"
 	"rafthttp.dev/sidecar"
 	"rafthttp.dev/sidecar/etcdraft"
 )

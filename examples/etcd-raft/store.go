@@ -14,8 +14,8 @@ import (
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
-	"rafthttp-example/go-raft/internal/server"
-	"rafthttp-example/go-raft/internal/wal"
+	"rafthttp-example/etcd-raft/internal/wal"
+	"rafthttp-example/etcd-raft/server"
 	"rafthttp.dev/sidecar/etcdraft"
 )
 

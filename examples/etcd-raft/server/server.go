@@ -1,4 +1,4 @@
-// Package server contains the command-line parsing and HTTP serving shared by both example stores.
+// Package server contains the command-line parsing and HTTP serving shared by the example stores in Go.
 package server
 
 import (

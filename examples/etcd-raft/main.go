@@ -8,7 +8,7 @@ import (
 	"log"
 	"time"
 
-	"rafthttp-example/go-raft/internal/server"
+	"rafthttp-example/etcd-raft/server"
 	"rafthttp.dev/sidecar"
 	"rafthttp.dev/sidecar/etcdraft"
 )

@@ -1,5 +1,5 @@
 // Package etcdraft is a drop-in replacement for clients/go/etcdraft that uses either etcd's transport or one POST per
-// message instead of a sidecar. rafthttp-bench builds examples/go-raft against it (see store.mod) to compare the
+// message instead of a sidecar. rafthttp-bench builds examples/etcd-raft against it (see store.mod) to compare the
 // transports. Only the initial membership is supported.
 package etcdraft
 

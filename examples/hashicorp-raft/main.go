@@ -1,4 +1,4 @@
-// The key-value store of examples/go-raft, built on hashicorp/raft. It uses a rafthttp sidecar or, with --node=tcp,
+// The key-value store of examples/etcd-raft, built on hashicorp/raft. It uses a rafthttp sidecar or, with --node=tcp,
 // hashicorp's NetworkTransport. Only newTransport differs between the two.
 package main
 
@@ -19,7 +19,7 @@ import (
 
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
-	"rafthttp-example/go-raft/internal/server"
+	"rafthttp-example/etcd-raft/server"
 	"rafthttp.dev/sidecar/hashicorpraft"
 )
 

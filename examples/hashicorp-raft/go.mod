@@ -1,12 +1,12 @@
 // A module of its own, so that the other stores do not depend on hashicorp/raft.
-module rafthttp-example/go-raft/hashicorp
+module rafthttp-example/hashicorp-raft
 
 go 1.26
 
 require (
 	github.com/hashicorp/raft v1.7.2
 	github.com/hashicorp/raft-boltdb/v2 v2.3.1
-	rafthttp-example/go-raft v0.0.0
+	rafthttp-example/etcd-raft v0.0.0
 	rafthttp.dev/sidecar/hashicorpraft v0.1.0
 )
 
@@ -29,8 +29,8 @@ require (
 )
 
 replace (
-	rafthttp-example/go-raft => ../
-	rafthttp.dev/sidecar => ../../../clients/go
-	rafthttp.dev/sidecar/etcdraft => ../../../clients/go/etcdraft
-	rafthttp.dev/sidecar/hashicorpraft => ../../../clients/go/hashicorpraft
+	rafthttp-example/etcd-raft => ../etcd-raft
+	rafthttp.dev/sidecar => ../../clients/go
+	rafthttp.dev/sidecar/etcdraft => ../../clients/go/etcdraft
+	rafthttp.dev/sidecar/hashicorpraft => ../../clients/go/hashicorpraft
 )

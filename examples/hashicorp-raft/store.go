@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	"rafthttp-example/go-raft/internal/server"
+	"rafthttp-example/etcd-raft/server"
 )
 
 const timeout = 5 * time.Second

@@ -1,4 +1,4 @@
-module rafthttp-example/go-raft
+module rafthttp-example/etcd-raft
 
 go 1.26
 

@@ -1,5 +1,5 @@
-// A copy of examples/go-raft/go.mod that replaces the sidecar client with the transports in this directory.
-module rafthttp-example/go-raft
+// A copy of examples/etcd-raft/go.mod that replaces the sidecar client with the transports in this directory.
+module rafthttp-example/etcd-raft
 
 go 1.26.8
 
@@ -34,5 +34,5 @@ require (
 
 replace (
 	rafthttp.dev/sidecar => ../../clients/go
-	rafthttp.dev/sidecar/etcdraft => ../../tests/bench/peers/go-raft
+	rafthttp.dev/sidecar/etcdraft => ../../tests/bench/peers/etcd-raft
 )

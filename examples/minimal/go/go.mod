@@ -11,6 +11,6 @@ require (
 require google.golang.org/protobuf v1.36.11 // indirect
 
 replace (
-	rafthttp.dev/sidecar => ../../clients/go
-	rafthttp.dev/sidecar/etcdraft => ../../clients/go/etcdraft
+	rafthttp.dev/sidecar => ../../../clients/go
+	rafthttp.dev/sidecar/etcdraft => ../../../clients/go/etcdraft
 )
