@@ -45,7 +45,7 @@
     <module>integrations/safety</module>
     <module>clients/protocol</module>
     <module>clients/java</module>
-    <module>apps/admin</module>
+    <module>libs/admin</module>
     <module>apps/sidecar</module>
     <module>apps/relay</module>
     <module>apps/cli</module>

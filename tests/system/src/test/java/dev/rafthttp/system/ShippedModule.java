@@ -22,7 +22,7 @@ enum ShippedModule {
     SESSION_PROTOCOL("clients/protocol"),
     SIDECAR_CLIENT("clients/java", CORE, SESSION_PROTOCOL),
     MICRORAFT("integrations/microraft", SERVER, SIDECAR_CLIENT),
-    ADMIN("apps/admin", SERVER, METRICS, ZSTD, SAFETY),
+    ADMIN("libs/admin", SERVER, METRICS, ZSTD, SAFETY),
     SIDECAR("apps/sidecar", ADMIN, SESSION_PROTOCOL),
     RELAY("apps/relay", ADMIN),
     JUNIT("apps/junit", RELAY),
