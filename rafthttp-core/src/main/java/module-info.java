@@ -22,6 +22,9 @@ module dev.rafthttp.core {
     exports dev.rafthttp.internal.error to
             dev.rafthttp.client,
             dev.rafthttp.server;
+    exports dev.rafthttp.internal.events to
+            dev.rafthttp.client,
+            dev.rafthttp.server;
     exports dev.rafthttp.internal.memory to
             dev.rafthttp.client,
             dev.rafthttp.server;

@@ -6,18 +6,16 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.ServerVersion;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.raftpb.MessageType;
-import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Something that happened on the link to one peer. The transport emits each event once, and derives its own counters,
- * logs and reports from the same events that a {@link PeerListener} receives. Later versions may add events.
+ * Something that happened on the link to one peer. The transport passes each event to a {@link PeerListener} once.
+ * Later versions may add events, so a {@code switch} over them needs a default case.
  */
-public interface PeerEvent {
+public sealed interface PeerEvent {
     /**
      * The peer was started. Repeated when a remote becomes a peer. Other events may precede this one.
      *
@@ -55,29 +53,11 @@ public interface PeerEvent {
         }
     }
 
-    /**
-     * The peer reported that it dropped messages from a stream. Only the peer counts them.
-     *
-     * @param group the group whose backlog was full, or 0 if the peer rejected the messages
-     */
-    record DroppedByPeer(long group) implements PeerEvent {}
-
     /** A stream or post failed, and the transport cannot determine whether the peer received these messages. */
     record InDoubt(Lane lane, long messages) implements PeerEvent {}
 
     /** Raft failed to process a received message. */
     record ProcessFailed(Lane lane, MessageType type, Throwable cause) implements PeerEvent {}
-
-    /** The peer accepted a message that was posted, or uploaded with a snapshot. */
-    record Posted(Envelope envelope) implements PeerEvent {}
-
-    /**
-     * A post or snapshot upload failed.
-     *
-     * @param responded whether the peer or a proxy responded
-     * @param inDoubt whether the message is {@link InDoubt} rather than {@link Dropped}
-     */
-    record PostFailed(Envelope envelope, Throwable cause, boolean responded, boolean inDoubt) implements PeerEvent {}
 
     /** A stream opened. */
     record StreamOpened(StreamType type, Direction direction) implements PeerEvent {}
@@ -110,29 +90,14 @@ public interface PeerEvent {
      */
     record DialFailed(StreamType type, RaftTransportException cause, boolean canceled) implements PeerEvent {}
 
-    /** The peer announced its version in a stream request or response. */
-    record VersionAnnounced(ServerVersion version) implements PeerEvent {}
-
     /** The round-trip time of a link heartbeat was measured, or on the pipeline lane that of a probe. */
     record RoundTrip(Lane lane, long nanos) implements PeerEvent {}
-
-    /** The peer's open streams have been silent for long enough to report it to Raft. */
-    record Silent() implements PeerEvent {}
-
-    /** A {@link Silent} peer has been silent for long enough to count as inactive. */
-    record Unresponsive(long silenceNanos) implements PeerEvent {}
-
-    /** A {@link Silent} peer is responding again. */
-    record Responsive() implements PeerEvent {}
 
     /** The peer became active or inactive. */
     record ActiveChanged(boolean active) implements PeerEvent {}
 
     /** The peer is about to be reported to Raft as unreachable. */
     record Unreachable() implements PeerEvent {}
-
-    /** A snapshot transfer is in progress. Emitted at most once per second for each transfer. */
-    record SnapshotProgressed(SnapshotProgress progress) implements PeerEvent {}
 
     /** An interrupted snapshot transfer is being retried. */
     record SnapshotRetried(Direction direction, SnapshotProgress.RetryReason reason, SnapshotProgress progress)
@@ -146,11 +111,4 @@ public interface PeerEvent {
      * @param nanos the duration of the transfer
      */
     record SnapshotEnded(Direction direction, boolean succeeded, long bytes, long nanos) implements PeerEvent {}
-
-    /**
-     * The result of sending a MsgSnap, with or without separate data, is about to be reported to Raft.
-     *
-     * @param failure the cause of the failure in human-readable form, or empty on success
-     */
-    record SnapshotReported(Envelope snapshot, Optional<String> failure) implements PeerEvent {}
 }

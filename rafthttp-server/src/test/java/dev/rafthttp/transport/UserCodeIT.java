@@ -94,8 +94,7 @@ class UserCodeIT {
                 "TransportListener.forPeer",
                 "PeerEvent.Started",
                 "PeerEvent.ActiveChanged",
-                "PeerEvent.StreamOpened",
-                "PeerEvent.VersionAnnounced"),
+                "PeerEvent.StreamOpened"),
         MESSAGES(
                 UserCodeIT::exchange,
                 "RaftCallback.process",

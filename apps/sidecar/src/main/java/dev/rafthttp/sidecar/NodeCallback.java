@@ -7,6 +7,8 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.internal.events.InternalEvent;
+import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.sidecar.events.NodeEvents;
 import dev.rafthttp.sidecar.peers.Peers;
@@ -99,7 +101,7 @@ final class NodeCallback implements RaftCallback, TransportListener {
     }
 
     /** Remembers the causes that the transport passes to its listeners, for the reports that follow without them. */
-    private final class Link implements PeerListener {
+    private final class Link implements InternalListener {
         private final MemberId peer;
         private final AtomicReference<Drop> lastDrop = new AtomicReference<>(OUTAGE);
         private volatile String lastSnapshotFailure = "the transfer failed";
@@ -118,7 +120,12 @@ final class NodeCallback implements RaftCallback, TransportListener {
                 events.active(peer, change.active());
             } else if (event instanceof PeerEvent.Dropped drop && drop.direction() == Direction.OUTBOUND) {
                 dropped(drop);
-            } else if (event instanceof PeerEvent.SnapshotReported result) {
+            }
+        }
+
+        @Override
+        public void onEvent(InternalEvent event) {
+            if (event instanceof InternalEvent.SnapshotReported result) {
                 result.failure().ifPresent(cause -> lastSnapshotFailure = cause);
             }
         }

@@ -6,6 +6,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.peer.Acknowledgement;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.BatchSender;
@@ -16,7 +17,6 @@ import dev.rafthttp.internal.peer.StreamLimits;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
-import dev.rafthttp.spi.PeerEvent;
 import java.io.ByteArrayOutputStream;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -130,7 +130,7 @@ final class HttpBatches implements BatchSender.Transport {
                     return;
                 }
                 ResponseErrors.announcedVersion(response)
-                        .map(PeerEvent.VersionAnnounced::new)
+                        .map(InternalEvent.VersionAnnounced::new)
                         .ifPresent(peer.events()::emit);
                 peer.limitsAnnounced(StreamLimits.parse(response.getHeaders()::get));
                 reader = Incarnation.of(response.getHeaders()::get);

@@ -8,6 +8,7 @@ import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.DialedStream;
 import dev.rafthttp.internal.peer.Extensions;
@@ -18,7 +19,6 @@ import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.StreamReceiver;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.spi.PeerEvent;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletionStage;
@@ -130,7 +130,7 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
             return;
         }
         try {
-            peer.events().emit(new PeerEvent.VersionAnnounced(checkedVersion(response.getHeaders())));
+            peer.events().emit(new InternalEvent.VersionAnnounced(checkedVersion(response.getHeaders())));
             granted = true;
         } catch (RaftTransportException e) {
             close(e);

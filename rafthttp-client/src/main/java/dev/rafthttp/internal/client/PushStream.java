@@ -5,6 +5,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.peer.AcknowledgementReader;
 import dev.rafthttp.internal.peer.DialedStream;
 import dev.rafthttp.internal.peer.Extensions;
@@ -17,7 +18,6 @@ import dev.rafthttp.internal.peer.StreamSink;
 import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.spi.PeerEvent;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -171,7 +171,7 @@ final class PushStream implements DialedStream, StreamSink {
             return;
         }
         ResponseErrors.announcedVersion(response)
-                .map(PeerEvent.VersionAnnounced::new)
+                .map(InternalEvent.VersionAnnounced::new)
                 .ifPresent(peer.events()::emit);
 
         isProxied = response.getHeaders().contains(Protocol.PROXIED, "true");

@@ -10,6 +10,7 @@ import dev.rafthttp.internal.codec.GroupEncoder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.stats.MessageCounter;
@@ -532,10 +533,10 @@ public final class OutboundStream {
         boolean hasRejections = ack.rejected() > rejected;
         rejected = ack.rejected();
         if (hasRejections) {
-            events.emit(new PeerEvent.DroppedByPeer(Envelope.NO_GROUP));
+            events.emit(new InternalEvent.DroppedByPeer(Envelope.NO_GROUP));
         }
         while (!snapshots.isEmpty() && snapshots.element().number <= ack.delivered() + ack.rejected()) {
-            events.emit(new PeerEvent.SnapshotReported(
+            events.emit(new InternalEvent.SnapshotReported(
                     snapshots.remove().envelope,
                     hasRejections
                             ? Optional.of("the peer rejected one or more messages on the stream")
@@ -624,7 +625,7 @@ public final class OutboundStream {
             closeSink(cause);
         }
         snapshots.forEach(unacked ->
-                events.emit(new PeerEvent.SnapshotReported(unacked.envelope, Optional.of(Failures.brief(cause)))));
+                events.emit(new InternalEvent.SnapshotReported(unacked.envelope, Optional.of(Failures.brief(cause)))));
         if (counters.inDoubt() > 0) {
             events.emit(new PeerEvent.InDoubt(type.lane(), counters.inDoubt()));
         }

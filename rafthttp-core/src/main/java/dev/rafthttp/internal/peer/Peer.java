@@ -24,7 +24,6 @@ import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.stats.PeerEvents;
 import dev.rafthttp.internal.stats.PeerHealth;
 import dev.rafthttp.internal.stats.PeerStats;
-import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.MessageType;
@@ -479,11 +478,6 @@ public final class Peer {
     /** Returns this peer's share of {@link MemoryBudget#unauthenticatedRequests}. */
     public Quota unauthenticatedRequests() {
         return unauthenticatedRequests;
-    }
-
-    /** Lists a snapshot transfer in the status, until its meter ends. */
-    public SnapshotMeter newSnapshotMeter(Direction direction, long group, long term, long index) {
-        return new SnapshotMeter(direction == Direction.OUTBOUND, group, term, index, environment.scheduler(), events);
     }
 
     public PeerEvents events() {

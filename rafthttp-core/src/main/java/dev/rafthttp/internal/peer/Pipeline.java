@@ -6,6 +6,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.queue.MessageQueue;
@@ -18,7 +19,6 @@ import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.PeerEvent;
 import java.net.URI;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -222,7 +222,7 @@ final class Pipeline {
         @Override
         public void delivered() {
             end(() -> {
-                events.emit(new PeerEvent.Posted(envelope));
+                events.emit(new InternalEvent.Posted(envelope));
                 onDelivered.run();
             });
         }

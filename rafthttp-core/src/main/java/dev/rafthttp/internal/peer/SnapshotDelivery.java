@@ -9,6 +9,7 @@ import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.internal.memory.Quota;
@@ -111,7 +112,7 @@ public final class SnapshotDelivery {
         this.events = peer.events();
         this.envelope = new Envelope(peer.id(), group, message);
         SnapshotMetadata metadata = message.getSnapshot().getMetadata();
-        this.meter = peer.newSnapshotMeter(Direction.OUTBOUND, group, metadata.getTerm(), metadata.getIndex());
+        this.meter = peer.stats().newSnapshotMeter(Direction.OUTBOUND, group, metadata.getTerm(), metadata.getIndex());
     }
 
     /** Returns the snapshot's group, or {@link Envelope#NO_GROUP}. */
@@ -201,7 +202,7 @@ public final class SnapshotDelivery {
     /** Records that the peer has stored the data and its Raft node has accepted the message. */
     public void delivered() {
         if (end(true)) {
-            events.emit(new PeerEvent.Posted(envelope));
+            events.emit(new InternalEvent.Posted(envelope));
         }
     }
 

@@ -9,6 +9,7 @@ import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.stats.PeerEvents;
@@ -341,7 +342,7 @@ final class StreamWriter {
         @Override
         public void droppedByPeer(List<Long> groups) {
             queue.markStalled(events.peer(), groups, lane);
-            groups.forEach(group -> events.emit(new PeerEvent.DroppedByPeer(group)));
+            groups.forEach(group -> events.emit(new InternalEvent.DroppedByPeer(group)));
         }
     }
 

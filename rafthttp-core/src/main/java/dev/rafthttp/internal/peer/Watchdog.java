@@ -4,9 +4,9 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.Timers;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.stats.PeerEvents;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
-import dev.rafthttp.spi.PeerEvent;
 
 /**
  * The periodic timer of a peer. It drives the link heartbeats, acknowledgements and timeouts of the peer's streams. If
@@ -108,13 +108,13 @@ final class Watchdog {
         if (silenceNanos < suspectNanos) {
             if (state != State.RESPONSIVE) {
                 state = State.RESPONSIVE;
-                events.emit(new PeerEvent.Responsive());
+                events.emit(new InternalEvent.Responsive());
             }
             return;
         }
         if (mayTimeOut && state == State.RESPONSIVE) {
             state = State.SUSPECT;
-            events.emit(new PeerEvent.Silent());
+            events.emit(new InternalEvent.Silent());
         }
         // In etcd's dialect, the peer is reported as unreachable after one missed link heartbeat, but is marked
         // inactive only after the second.
@@ -122,7 +122,7 @@ final class Watchdog {
                 peer.dialect() == Dialect.PUSH ? suspectNanos : Math.min(2 * suspectNanos, readTimeoutNanos / 10 * 9);
         if (mayTimeOut && state == State.SUSPECT && silenceNanos >= unresponsiveNanos) {
             state = State.UNRESPONSIVE;
-            events.emit(new PeerEvent.Unresponsive(silenceNanos));
+            events.emit(new InternalEvent.Unresponsive(silenceNanos));
         }
     }
 }

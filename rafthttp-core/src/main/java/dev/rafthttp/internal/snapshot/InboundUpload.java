@@ -139,7 +139,7 @@ final class InboundUpload {
             directory.release(path);
             throw e;
         }
-        meter = sender.newSnapshotMeter(Direction.INBOUND, group, term, index);
+        meter = sender.stats().newSnapshotMeter(Direction.INBOUND, group, term, index);
         meter.enter(State.RESUMING);
         inBackground(file::load, () -> enter(Phase.OPEN));
     }

@@ -2,6 +2,8 @@ package dev.rafthttp.internal.stats;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.events.InternalEvent;
+import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.MessageType;
@@ -24,7 +26,7 @@ public final class Listeners implements TransportListener {
     }
 
     @Override
-    public PeerListener forPeer(MemberId id) {
+    public InternalListener forPeer(MemberId id) {
         return new Combined(each -> each.forPeer(id));
     }
 
@@ -38,7 +40,7 @@ public final class Listeners implements TransportListener {
     }
 
     // Each method has its own loop, because a shared one would allocate a lambda on the message path.
-    private final class Combined implements PeerListener {
+    private final class Combined implements InternalListener {
         private final PeerListener[] listeners;
 
         Combined(Function<TransportListener, PeerListener> factory) {
@@ -58,6 +60,19 @@ public final class Listeners implements TransportListener {
             for (PeerListener each : listeners) {
                 try {
                     each.onEvent(event);
+                } catch (RuntimeException | Error e) {
+                    failed(e);
+                }
+            }
+        }
+
+        @Override
+        public void onEvent(InternalEvent event) {
+            for (PeerListener each : listeners) {
+                try {
+                    if (each instanceof InternalListener internal) {
+                        internal.onEvent(event);
+                    }
                 } catch (RuntimeException | Error e) {
                     failed(e);
                 }

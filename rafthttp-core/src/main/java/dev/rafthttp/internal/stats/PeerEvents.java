@@ -9,6 +9,8 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.events.InternalEvent;
+import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Scheduler;
@@ -16,6 +18,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
+import java.util.List;
 import org.slf4j.event.Level;
 
 /**
@@ -30,9 +33,21 @@ public final class PeerEvents {
     private final MemberId peer;
     private final PeerStats stats;
     private final PeerHealth health;
-    private final PeerLog log;
-    private final PeerListener listeners;
-    private final PeerListener reports;
+    private final InternalListener listeners;
+    private final List<InternalListener> consumers;
+
+    /** Lets the consumers emit events. */
+    private final InternalListener emitter = new InternalListener() {
+        @Override
+        public void onEvent(PeerEvent event) {
+            emit(event);
+        }
+
+        @Override
+        public void onEvent(InternalEvent event) {
+            emit(event);
+        }
+    };
 
     /**
      * @param dialect determines which member dials the peer's streams
@@ -49,30 +64,30 @@ public final class PeerEvents {
         Direction dialed = dialect == Dialect.PUSH ? Direction.OUTBOUND : Direction.INBOUND;
         this.local = config.memberId();
         this.peer = peer;
-        this.stats = new PeerStats(scheduler);
+        this.stats = new PeerStats(scheduler, emitter);
         this.health = new PeerHealth(config, dialed, scheduler, stats::received, this::emit);
-        this.log = new PeerLog(local, peer, health, scheduler, outageLevel);
+        PeerLog log = new PeerLog(local, peer, health, scheduler, outageLevel);
         this.listeners = listeners.forPeer(peer);
-        this.reports = reports.forPeer(peer, health, this::emit);
+        this.consumers = List.of(stats, health, log, this.listeners, reports.forPeer(peer, health, emitter));
     }
 
     public void emit(PeerEvent event) {
-        stats.onEvent(event);
-        health.onEvent(event);
-        log.onEvent(event);
-        listeners.onEvent(event);
-        reports.onEvent(event);
+        consumers.forEach(consumer -> consumer.onEvent(event));
+    }
+
+    public void emit(InternalEvent event) {
+        consumers.forEach(consumer -> consumer.onEvent(event));
     }
 
     /** Emits {@link PeerListener#sent}, without locking or allocating. */
     public void sent(Lane lane, MessageType type, int messages, long bytes) {
-        stats.sent(lane, messages);
+        stats.sent(lane, type, messages, bytes);
         listeners.sent(lane, type, messages, bytes);
     }
 
     /** Emits {@link PeerListener#received}, without locking or allocating. */
     public void received(Lane lane, MessageType type, int messages, long bytes) {
-        stats.received(messages);
+        stats.received(lane, type, messages, bytes);
         listeners.received(lane, type, messages, bytes);
     }
 
@@ -99,7 +114,7 @@ public final class PeerEvents {
     public void postRejected(Envelope envelope, RaftTransportException cause) {
         boolean inDoubt = cause.getCause() instanceof RejectionResponse response && !response.isDefinite();
         emitLoss(
-                new PeerEvent.PostFailed(envelope, cause, true, inDoubt),
+                new InternalEvent.PostFailed(envelope, cause, true, inDoubt),
                 cause instanceof FrameTooLargeException ? DropReason.TOO_LARGE : DropReason.REFUSED);
     }
 
@@ -109,11 +124,11 @@ public final class PeerEvents {
      * @param begun whether the message may have been partly written
      */
     public void postFailed(Envelope envelope, boolean begun, Throwable cause) {
-        emitLoss(new PeerEvent.PostFailed(envelope, cause, false, begun), DropReason.UNREACHABLE);
+        emitLoss(new InternalEvent.PostFailed(envelope, cause, false, begun), DropReason.UNREACHABLE);
     }
 
     // The event that is reported to Raft comes last, so that the status is complete when Raft is called.
-    private void emitLoss(PeerEvent.PostFailed post, DropReason reason) {
+    private void emitLoss(InternalEvent.PostFailed post, DropReason reason) {
         if (post.inDoubt()) {
             emit(new PeerEvent.InDoubt(Lane.PIPELINE, 1));
             emit(post);

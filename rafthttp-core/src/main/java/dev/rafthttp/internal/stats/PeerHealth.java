@@ -6,6 +6,8 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.events.InternalEvent;
+import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.util.Clock;
@@ -31,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Changes of activity are emitted in order and outside the lock. If another thread is already emitting
  * one, that thread also emits the next.
  */
-public final class PeerHealth {
+public final class PeerHealth implements InternalListener {
     /** How long a failed attempt counts as evidence of an outage. A peer that is down is dialed more often. */
     private static final long OUTAGE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -71,7 +73,8 @@ public final class PeerHealth {
         this.detector = new FailureDetector(config);
     }
 
-    void onEvent(PeerEvent event) {
+    @Override
+    public void onEvent(PeerEvent event) {
         trackAttempts(event);
         if (event instanceof PeerEvent.RoundTrip trip) {
             measured(trip.lane(), trip.nanos());
@@ -82,31 +85,35 @@ public final class PeerHealth {
         } else if (event instanceof PeerEvent.StreamClosed stream) {
             var opened = new PeerEvent.StreamOpened(stream.type(), stream.direction());
             updateActive(active -> !(streams.remove(opened) && streams.isEmpty()) && active);
-        } else if (event instanceof PeerEvent.Posted) {
-            updateActive(active -> true);
-        } else if (event instanceof PeerEvent.PostFailed) {
-            updateActive(active -> active && !streams.isEmpty());
-        } else if (event instanceof PeerEvent.Unresponsive) {
-            updateActive(active -> false);
-        } else if (event instanceof PeerEvent.Responsive) {
-            updateActive(active -> active || !streams.isEmpty());
         } else if (event instanceof PeerEvent.Closed) {
             closed = true;
             updateActive(active -> false);
         }
     }
 
-    private void trackAttempts(PeerEvent event) {
-        if (event instanceof PeerEvent.DialFailed dial && !dial.canceled()) {
-            attemptFailed(dial.cause());
-        } else if (event instanceof PeerEvent.PostFailed post) {
+    @Override
+    public void onEvent(InternalEvent event) {
+        if (event instanceof InternalEvent.Posted) {
+            failedAttempt = null;
+            updateActive(active -> true);
+        } else if (event instanceof InternalEvent.PostFailed post) {
             // A snapshot also fails for local reasons, so its sender decides whether the peer was unreachable.
             if (post.envelope().message().getType() != MessageType.MsgSnap) {
                 attemptFailed(post.cause());
             }
+            updateActive(active -> active && !streams.isEmpty());
+        } else if (event instanceof InternalEvent.Unresponsive) {
+            updateActive(active -> false);
+        } else if (event instanceof InternalEvent.Responsive) {
+            failedAttempt = null;
+            updateActive(active -> active || !streams.isEmpty());
+        }
+    }
+
+    private void trackAttempts(PeerEvent event) {
+        if (event instanceof PeerEvent.DialFailed dial && !dial.canceled()) {
+            attemptFailed(dial.cause());
         } else if (event instanceof PeerEvent.StreamOpened
-                || event instanceof PeerEvent.Posted
-                || event instanceof PeerEvent.Responsive
                 // A probe proves nothing: a sidecar responds to it without a node.
                 || (event instanceof PeerEvent.RoundTrip trip && trip.lane() != Lane.PIPELINE)) {
             failedAttempt = null;

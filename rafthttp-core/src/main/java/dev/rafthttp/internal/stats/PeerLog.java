@@ -6,6 +6,8 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.events.InternalEvent;
+import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.RateLimitedLogger;
@@ -18,7 +20,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /** Logs the events of one peer. Events that are part of an outage are summarized by {@link OutageLog}. Thread-safe. */
-final class PeerLog {
+final class PeerLog implements InternalListener {
     private static final Logger LOG = LoggerFactory.getLogger(PeerLog.class);
 
     private final MemberId local;
@@ -37,7 +39,8 @@ final class PeerLog {
         this.brokenStreams = new RateLimitedLogger(LOG, scheduler::nanoTime, 4);
     }
 
-    void onEvent(PeerEvent event) {
+    @Override
+    public void onEvent(PeerEvent event) {
         if (event instanceof PeerEvent.StreamFailed stream && stream.direction() == Direction.OUTBOUND) {
             LOG.error(
                     "closing the {} after an unexpected error",
@@ -72,15 +75,23 @@ final class PeerLog {
                     dial.type().label(),
                     dial.cause().getMessage());
             outage.dialFailed(dial.type(), dial.cause());
-        } else if (event instanceof PeerEvent.PostFailed post) {
+        }
+    }
+
+    @Override
+    public void onEvent(InternalEvent event) {
+        if (health.isClosed()) {
+            return;
+        }
+        if (event instanceof InternalEvent.PostFailed post) {
             String line = "failed to send POST request to peer " + peer + ": " + Failures.brief(post.cause());
             LOG.debug("{}", line);
             if (!post.responded() && health.activeSince().isEmpty()) {
                 outage.failed(line);
             }
-        } else if (event instanceof PeerEvent.Unresponsive silent) {
+        } else if (event instanceof InternalEvent.Unresponsive silent) {
             outage.failed("peer " + peer + " has been silent for " + silent.silenceNanos() / 1_000_000 + " ms");
-        } else if (event instanceof PeerEvent.Posted || event instanceof PeerEvent.Responsive) {
+        } else if (event instanceof InternalEvent.Posted || event instanceof InternalEvent.Responsive) {
             outage.reached();
         }
     }

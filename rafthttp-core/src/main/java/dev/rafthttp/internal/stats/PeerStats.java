@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.stats;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.Encoding;
@@ -7,8 +8,11 @@ import dev.rafthttp.PeerStatus.LaneFailure;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.events.InternalEvent;
+import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.EnumMap;
 import java.util.List;
@@ -26,20 +30,21 @@ import org.jspecify.annotations.Nullable;
  * Counts the messages of one peer for its status. Figures that nothing else consumes are recorded directly instead of
  * as events. Thread-safe.
  */
-public final class PeerStats {
+public final class PeerStats implements InternalListener {
     private static final DropReason[] REASONS = DropReason.values();
 
     /** The number of round-trip samples to keep. At the default link heartbeat interval, they cover about a minute. */
     private static final int ROUND_TRIPS = 128;
 
     private final Clock clock;
+    private final InternalListener events;
     private final Counters[] lanes =
             Stream.of(Lane.values()).map(lane -> new Counters()).toArray(Counters[]::new);
     private final LongAdder received = new LongAdder();
     private final LongAdder impersonated = new LongAdder();
 
     /** The snapshots in flight. A meter adds and removes itself. */
-    final Set<SnapshotMeter> meters = new CopyOnWriteArraySet<>();
+    private final Set<SnapshotMeter> meters = new CopyOnWriteArraySet<>();
 
     private static final class Counters {
         final DurationWindow roundTrips = new DurationWindow(ROUND_TRIPS);
@@ -56,29 +61,42 @@ public final class PeerStats {
         volatile Optional<String> compression = Optional.empty();
     }
 
-    PeerStats(Clock clock) {
+    /** @param events receives the events of the snapshot meters */
+    PeerStats(Clock clock, InternalListener events) {
         this.clock = clock;
+        this.events = events;
+    }
+
+    /** Lists a snapshot transfer in the status, until its meter ends. */
+    public SnapshotMeter newSnapshotMeter(Direction direction, long group, long term, long index) {
+        return new SnapshotMeter(direction == Direction.OUTBOUND, group, term, index, clock, meters, events);
     }
 
     private Counters of(Lane lane) {
         return lanes[lane.ordinal()];
     }
 
-    void onEvent(PeerEvent event) {
+    @Override
+    public void onEvent(PeerEvent event) {
         if (event instanceof PeerEvent.Dropped drop) {
             of(drop.lane()).dropped.incrementAndGet(drop.reason().ordinal());
         } else if (event instanceof PeerEvent.InDoubt doubt) {
             of(doubt.lane()).inDoubt.addAndGet(doubt.messages());
-        } else if (event instanceof PeerEvent.Posted) {
-            delivered(Lane.PIPELINE, 1);
         } else if (event instanceof PeerEvent.RoundTrip trip && trip.lane() != Lane.PIPELINE) {
             of(trip.lane()).roundTrips.record(trip.nanos());
-        } else if (event instanceof PeerEvent.PostFailed post) {
-            failed(Lane.PIPELINE, post.cause());
         } else if (event instanceof PeerEvent.DialFailed dial && !dial.canceled()) {
             failed(dial.type().lane(), dial.cause());
         } else if (event instanceof PeerEvent.StreamClosed stream && stream.isOutboundLoss()) {
             failed(stream.type().lane(), stream.cause());
+        }
+    }
+
+    @Override
+    public void onEvent(InternalEvent event) {
+        if (event instanceof InternalEvent.Posted) {
+            delivered(Lane.PIPELINE, 1);
+        } else if (event instanceof InternalEvent.PostFailed post) {
+            failed(Lane.PIPELINE, post.cause());
         }
     }
 
@@ -87,11 +105,13 @@ public final class PeerStats {
         of(lane).lastFailure = new LaneFailure(clock.now(), message == null ? Failures.brief(cause) : message);
     }
 
-    void sent(Lane lane, int messages) {
+    @Override
+    public void sent(Lane lane, MessageType type, int messages, long bytes) {
         of(lane).sent.addAndGet(messages);
     }
 
-    void received(int messages) {
+    @Override
+    public void received(Lane lane, MessageType type, int messages, long bytes) {
         received.add(messages);
     }
 

@@ -10,6 +10,8 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportStatus.Removal;
 import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.events.InternalEvent;
+import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
@@ -18,7 +20,6 @@ import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
-import dev.rafthttp.spi.PeerListener;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,7 +27,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,7 +71,7 @@ public final class RaftReports {
     }
 
     /** Returns the consumer of a peer's events. It emits what it concludes to {@code events}. */
-    PeerListener forPeer(MemberId peer, PeerHealth health, Consumer<PeerEvent> events) {
+    InternalListener forPeer(MemberId peer, PeerHealth health, InternalListener events) {
         return new OfPeer(peer, health, events);
     }
 
@@ -141,10 +141,10 @@ public final class RaftReports {
      * Decides what to report about one peer. It is reported as unreachable at the start of an outage, and whenever
      * messages are lost. Once it is closed, only the results of its snapshots are reported.
      */
-    private final class OfPeer implements PeerListener {
+    private final class OfPeer implements InternalListener {
         private final MemberId peer;
         private final PeerHealth health;
-        private final Consumer<PeerEvent> events;
+        private final InternalListener events;
         private volatile boolean inOutage;
 
         /** Whether a report is pending. Only the thread that sets this flag may access {@link #nextReportNanos}. */
@@ -152,7 +152,7 @@ public final class RaftReports {
 
         private long nextReportNanos = clock.nanoTime();
 
-        OfPeer(MemberId peer, PeerHealth health, Consumer<PeerEvent> events) {
+        OfPeer(MemberId peer, PeerHealth health, InternalListener events) {
             this.peer = peer;
             this.health = health;
             this.events = events;
@@ -163,32 +163,39 @@ public final class RaftReports {
             if (event instanceof PeerEvent.Dropped drop && drop.direction() == Direction.OUTBOUND) {
                 ended(drop.envelope(), drop.error());
                 lost(drop.lane(), drop.group(), drop.reason());
-            } else if (event instanceof PeerEvent.DroppedByPeer drop) {
-                lost(drop.group(), DropReason.BACKLOG_FULL);
-            } else if (event instanceof PeerEvent.Posted post) {
-                inOutage = false;
-                ended(post.envelope(), null);
-            } else if (event instanceof PeerEvent.PostFailed post) {
-                checkRemoved(post.cause());
-                if (post.inDoubt()) {
-                    ended(post.envelope(), Failures.brief(post.cause()));
-                    lost(Lane.PIPELINE, post.envelope().group(), DropReason.UNREACHABLE);
-                }
             } else if (event instanceof PeerEvent.DialFailed dial) {
                 checkRemoved(dial.cause());
                 // A dial loses no message, so it is reported only if it starts an outage.
                 if (!dial.canceled() && !inOutage) {
                     scheduleUnreachable();
                 }
-            } else if (event instanceof PeerEvent.Silent
-                    || (event instanceof PeerEvent.StreamClosed stream && stream.isOutboundLoss())) {
+            } else if (event instanceof PeerEvent.StreamClosed stream && stream.isOutboundLoss()) {
                 scheduleUnreachable();
-            } else if (event instanceof PeerEvent.Responsive
-                    || (event instanceof PeerEvent.StreamOpened stream && health.provesReachable(stream))) {
+            } else if (event instanceof PeerEvent.StreamOpened stream && health.provesReachable(stream)) {
                 inOutage = false;
             } else if (event instanceof PeerEvent.Unreachable) {
                 unreachable(peer);
-            } else if (event instanceof PeerEvent.SnapshotReported result) {
+            }
+        }
+
+        @Override
+        public void onEvent(InternalEvent event) {
+            if (event instanceof InternalEvent.DroppedByPeer drop) {
+                lost(drop.group(), DropReason.BACKLOG_FULL);
+            } else if (event instanceof InternalEvent.Posted post) {
+                inOutage = false;
+                ended(post.envelope(), null);
+            } else if (event instanceof InternalEvent.PostFailed post) {
+                checkRemoved(post.cause());
+                if (post.inDoubt()) {
+                    ended(post.envelope(), Failures.brief(post.cause()));
+                    lost(Lane.PIPELINE, post.envelope().group(), DropReason.UNREACHABLE);
+                }
+            } else if (event instanceof InternalEvent.Silent) {
+                scheduleUnreachable();
+            } else if (event instanceof InternalEvent.Responsive) {
+                inOutage = false;
+            } else if (event instanceof InternalEvent.SnapshotReported result) {
                 snapshot(
                         result.snapshot(), result.failure().isEmpty() ? SnapshotStatus.FINISH : SnapshotStatus.FAILURE);
             }
@@ -202,7 +209,7 @@ public final class RaftReports {
 
         private void ended(Envelope envelope, @Nullable String failure) {
             if (envelope.message().getType() == MessageType.MsgSnap) {
-                events.accept(new PeerEvent.SnapshotReported(envelope, Optional.ofNullable(failure)));
+                events.onEvent(new InternalEvent.SnapshotReported(envelope, Optional.ofNullable(failure)));
             }
         }
 
@@ -238,7 +245,7 @@ public final class RaftReports {
             nextReportNanos = clock.nanoTime() + UNREACHABLE_INTERVAL_NANOS;
             pending.set(false);
             if (!health.isClosed()) {
-                events.accept(new PeerEvent.Unreachable());
+                events.onEvent(new PeerEvent.Unreachable());
             }
         }
     }

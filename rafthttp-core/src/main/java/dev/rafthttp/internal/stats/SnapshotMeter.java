@@ -4,6 +4,8 @@ import dev.rafthttp.Direction;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotProgress.State;
+import dev.rafthttp.internal.events.InternalEvent;
+import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.Collections;
@@ -11,6 +13,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +27,8 @@ public final class SnapshotMeter {
     private final long term;
     private final long index;
     private final Clock clock;
-    private final PeerEvents events;
+    private final Set<SnapshotMeter> meters;
+    private final InternalListener events;
     private final long startNanos;
     private final Map<RetryReason, Integer> retries = new EnumMap<>(RetryReason.class);
 
@@ -46,30 +50,38 @@ public final class SnapshotMeter {
     private record Sample(long nanos, long transferred) {}
 
     /** Lists the transfer in the peer's status, until {@link #end} or {@link #withdraw} is called. */
-    public SnapshotMeter(boolean outbound, long group, long term, long index, Clock clock, PeerEvents events) {
+    SnapshotMeter(
+            boolean outbound,
+            long group,
+            long term,
+            long index,
+            Clock clock,
+            Set<SnapshotMeter> meters,
+            InternalListener events) {
         this.outbound = outbound;
         this.group = group;
         this.term = term;
         this.index = index;
         this.clock = clock;
+        this.meters = meters;
         this.events = events;
         state = outbound ? State.QUEUED : State.TRANSFERRING;
         startNanos = clock.nanoTime();
         reportedNanos = startNanos;
         older = new Sample(startNanos, 0);
         newer = older;
-        events.stats().meters.add(this);
+        meters.add(this);
     }
 
     /** Ends the transfer. {@code total} includes the bytes of both the message and the data. */
     public void end(boolean succeeded, long total) {
         withdraw();
-        events.emit(new PeerEvent.SnapshotEnded(direction(), succeeded, total, clock.nanoTime() - startNanos));
+        events.onEvent(new PeerEvent.SnapshotEnded(direction(), succeeded, total, clock.nanoTime() - startNanos));
     }
 
     /** Removes the transfer from the status without an outcome. */
     public void withdraw() {
-        events.stats().meters.remove(this);
+        meters.remove(this);
     }
 
     /** Sets the total size in bytes, or -1 if it is unknown. */
@@ -110,7 +122,7 @@ public final class SnapshotMeter {
             retries.merge(reason, 1, Integer::sum);
             lastError = error;
         }
-        events.emit(new PeerEvent.SnapshotRetried(direction(), reason, progress()));
+        events.onEvent(new PeerEvent.SnapshotRetried(direction(), reason, progress()));
         reportIfDue();
     }
 
@@ -123,8 +135,8 @@ public final class SnapshotMeter {
             }
             reportedNanos = now;
         }
-        if (events.stats().meters.contains(this)) {
-            events.emit(new PeerEvent.SnapshotProgressed(progress()));
+        if (meters.contains(this)) {
+            events.onEvent(new InternalEvent.SnapshotProgressed(progress()));
         }
     }
 

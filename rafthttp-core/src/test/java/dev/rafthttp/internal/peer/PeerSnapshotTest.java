@@ -188,9 +188,9 @@ class PeerSnapshotTest {
     @Test
     void shouldCountInboundSnapshots() {
         bench.peer.inbox().acceptPost(SNAPSHOT);
-        bench.peer.newSnapshotMeter(Direction.INBOUND, 0, 1, 1).end(true, 5000);
+        bench.peer.stats().newSnapshotMeter(Direction.INBOUND, 0, 1, 1).end(true, 5000);
         bench.peer.inbox().acceptPost(SNAPSHOT);
-        bench.peer.newSnapshotMeter(Direction.INBOUND, 0, 1, 1).end(false, 100);
+        bench.peer.stats().newSnapshotMeter(Direction.INBOUND, 0, 1, 1).end(false, 100);
 
         assertThat(bench.peer.status().received()).isEqualTo(2);
         assertThat(bench.metrics.count("snapshotBytes", Direction.INBOUND)).isEqualTo(5000);

@@ -10,6 +10,7 @@ import dev.rafthttp.fixture.RecordingListener;
 import dev.rafthttp.fixture.RecordingStats;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerEvent.StreamEnd;
 import java.io.IOException;
@@ -65,13 +66,13 @@ class ActivityTest {
 
     @Test
     void shouldResetActivationTimeAfterFailedPost() {
-        events.emit(new PeerEvent.Posted(message));
+        events.emit(new InternalEvent.Posted(message));
         events.postFailed(message, false, new IOException("refused"));
         clock.advance(Duration.ofSeconds(1));
         Instant again = clock.now();
-        events.emit(new PeerEvent.Posted(message));
+        events.emit(new InternalEvent.Posted(message));
         clock.advance(Duration.ofSeconds(1));
-        events.emit(new PeerEvent.Posted(message));
+        events.emit(new InternalEvent.Posted(message));
 
         assertThat(events.health().activeSince()).contains(again);
     }
@@ -90,7 +91,7 @@ class ActivityTest {
         attach();
         events.emit(new PeerEvent.Closed());
 
-        events.emit(new PeerEvent.Posted(message));
+        events.emit(new InternalEvent.Posted(message));
         attach();
 
         assertThat(events.health().activeSince()).isEmpty();

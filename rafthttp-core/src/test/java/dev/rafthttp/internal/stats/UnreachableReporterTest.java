@@ -11,6 +11,7 @@ import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.RecordingStats;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.spi.PeerEvent;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -96,7 +97,7 @@ class UnreachableReporterTest {
     @Test
     void shouldReportImmediatelyWhenNewOutageBeginsAfterInterval() {
         loseMessage();
-        events.emit(new PeerEvent.Responsive());
+        events.emit(new InternalEvent.Responsive());
         fixture.scheduler.advance(Duration.ofSeconds(1));
 
         loseMessage();
@@ -108,7 +109,7 @@ class UnreachableReporterTest {
     void shouldDeferReportWhenNewOutageBeginsWithinInterval() {
         loseMessage();
         fixture.scheduler.advance(Duration.ofMillis(300));
-        events.emit(new PeerEvent.Responsive());
+        events.emit(new InternalEvent.Responsive());
         loseMessage();
         loseMessage();
         assertReports(1);
@@ -123,7 +124,7 @@ class UnreachableReporterTest {
     @Test
     void shouldCancelDeferredReportWhenClosed() {
         loseMessage();
-        events.emit(new PeerEvent.Responsive());
+        events.emit(new InternalEvent.Responsive());
         loseMessage();
 
         events.emit(new PeerEvent.Closed());
@@ -136,7 +137,7 @@ class UnreachableReporterTest {
     void shouldReportOncePerSecondWhenLinkFlaps() {
         for (int i = 0; i < 2500; i++) {
             loseMessage();
-            events.emit(new PeerEvent.Responsive());
+            events.emit(new InternalEvent.Responsive());
             fixture.scheduler.advance(Duration.ofMillis(1));
         }
 
@@ -168,7 +169,7 @@ class UnreachableReporterTest {
     @Test
     void shouldReportAgainWhenDialFailsAfterRecovery() {
         failDial();
-        events.emit(new PeerEvent.Responsive());
+        events.emit(new InternalEvent.Responsive());
         fixture.scheduler.advance(Duration.ofSeconds(1));
 
         failDial();

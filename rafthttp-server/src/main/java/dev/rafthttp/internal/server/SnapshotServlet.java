@@ -205,7 +205,8 @@ final class SnapshotServlet extends HttpServlet {
                 message.getSnapshot().getMetadata().getIndex(),
                 Long.toHexString(message.getFrom()));
         SnapshotMetadata metadata = message.getSnapshot().getMetadata();
-        return peer.newSnapshotMeter(Direction.INBOUND, Envelope.NO_GROUP, metadata.getTerm(), metadata.getIndex());
+        return peer.stats()
+                .newSnapshotMeter(Direction.INBOUND, Envelope.NO_GROUP, metadata.getTerm(), metadata.getIndex());
     }
 
     private static RejectedException notSaved(Throwable cause) {

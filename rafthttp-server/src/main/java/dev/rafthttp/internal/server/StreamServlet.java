@@ -6,6 +6,7 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.CustomResponse;
+import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.BatchReceiver;
 import dev.rafthttp.internal.peer.Extensions;
@@ -14,7 +15,6 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.spi.PeerEvent;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -85,7 +85,7 @@ final class StreamServlet extends HttpServlet {
             Extensions extensions =
                     ServletStreamRequest.extensions(config, ServletContextRequest.getServletContextRequest(request));
             guard.checkChecksums(peer, extensions.hasChecksums());
-            peer.events().emit(new PeerEvent.VersionAnnounced(version));
+            peer.events().emit(new InternalEvent.VersionAnnounced(version));
             String batchesId = batch == null ? null : batch.id();
             ServletStreamRequest stream = new ServletStreamRequest(
                     environment, guard, recipient, peer, spec.type, spec.direction, batchesId, request);

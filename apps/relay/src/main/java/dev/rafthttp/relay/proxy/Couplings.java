@@ -11,6 +11,8 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.events.InternalEvent;
+import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.stats.OutageLog;
@@ -348,7 +350,7 @@ final class Couplings {
             return PeerListener.NONE;
         }
 
-        private final class StreamListener implements PeerListener {
+        private final class StreamListener implements InternalListener {
             private final MemberId peer;
 
             StreamListener(MemberId peer) {
@@ -361,12 +363,7 @@ final class Couplings {
                 if (outage != null) {
                     log(outage, event);
                 }
-                if (event instanceof PeerEvent.VersionAnnounced announced) {
-                    ServerVersion previous = versions.put(peer, announced.version());
-                    if (!announced.version().equals(previous == null ? ServerVersion.DEFAULT : previous)) {
-                        onVersionChanged(peer);
-                    }
-                } else if (event instanceof PeerEvent.StreamOpened stream) {
+                if (event instanceof PeerEvent.StreamOpened stream) {
                     streamOpened(stream.type(), stream.direction());
                 } else if (event instanceof PeerEvent.StreamClosed stream) {
                     if (stream.direction() == Direction.INBOUND) {
@@ -379,6 +376,16 @@ final class Couplings {
                         onNoResponse(peer);
                     }
                     dialFailed(dial.type(), dial.cause());
+                }
+            }
+
+            @Override
+            public void onEvent(InternalEvent event) {
+                if (event instanceof InternalEvent.VersionAnnounced announced) {
+                    ServerVersion previous = versions.put(peer, announced.version());
+                    if (!announced.version().equals(previous == null ? ServerVersion.DEFAULT : previous)) {
+                        onVersionChanged(peer);
+                    }
                 }
             }
 

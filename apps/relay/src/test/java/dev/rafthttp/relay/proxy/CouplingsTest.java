@@ -15,6 +15,8 @@ import dev.rafthttp.internal.config.TransportHooks.StreamRequest;
 import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.events.InternalEvent;
+import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.spi.PeerEvent;
@@ -196,13 +198,16 @@ class CouplingsTest {
         couplings.addPeer(Relays.A, Relays.B);
         assertThat(ofA.announcedVersion()).contains(ServerVersion.DEFAULT);
 
-        couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A).onEvent(new PeerEvent.VersionAnnounced(OLD));
+        ((InternalListener) couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A))
+                .onEvent(new InternalEvent.VersionAnnounced(OLD));
         assertThat(ofA.announcedVersion()).contains(OLD);
         closed.clear();
-        couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A).onEvent(new PeerEvent.VersionAnnounced(OLD));
+        ((InternalListener) couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A))
+                .onEvent(new InternalEvent.VersionAnnounced(OLD));
         assertThat(closed).isEmpty();
 
-        couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A).onEvent(new PeerEvent.VersionAnnounced(NEW));
+        ((InternalListener) couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A))
+                .onEvent(new InternalEvent.VersionAnnounced(NEW));
         assertThat(ofA.announcedVersion()).contains(NEW);
         assertThat(closed).containsExactlyInAnyOrder("a to b MSGAPP", "a to b MESSAGE");
     }

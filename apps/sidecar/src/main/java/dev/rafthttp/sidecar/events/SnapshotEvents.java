@@ -8,6 +8,8 @@ import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.MessageText;
+import dev.rafthttp.internal.events.InternalEvent;
+import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.sidecar.peers.MemberNames;
@@ -47,12 +49,20 @@ public final class SnapshotEvents implements TransportListener {
 
     @Override
     public PeerListener forPeer(MemberId peer) {
-        return event -> {
-            if (event instanceof PeerEvent.SnapshotProgressed snapshot) {
-                publish(peer, snapshot.progress());
-            } else if (event instanceof PeerEvent.SnapshotRetried retry && retry.direction() == Direction.OUTBOUND) {
-                // Publish immediately, so that the final event includes all retries.
-                publish(peer, retry.progress());
+        return new InternalListener() {
+            @Override
+            public void onEvent(InternalEvent event) {
+                if (event instanceof InternalEvent.SnapshotProgressed snapshot) {
+                    publish(peer, snapshot.progress());
+                }
+            }
+
+            @Override
+            public void onEvent(PeerEvent event) {
+                if (event instanceof PeerEvent.SnapshotRetried retry && retry.direction() == Direction.OUTBOUND) {
+                    // Publish immediately, so that the final event includes all retries.
+                    publish(peer, retry.progress());
+                }
             }
         };
     }

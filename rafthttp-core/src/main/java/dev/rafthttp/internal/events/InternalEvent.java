@@ -1,0 +1,51 @@
+package dev.rafthttp.internal.events;
+
+import dev.rafthttp.Envelope;
+import dev.rafthttp.ServerVersion;
+import dev.rafthttp.SnapshotProgress;
+import dev.rafthttp.spi.PeerEvent;
+import java.util.Optional;
+
+/** An event that follows the path of a {@link PeerEvent}, but that only the transport and our applications need. */
+public sealed interface InternalEvent {
+    /**
+     * The peer reported that it dropped messages from a stream. Only the peer counts them.
+     *
+     * @param group the group whose backlog was full, or 0 if the peer rejected the messages
+     */
+    record DroppedByPeer(long group) implements InternalEvent {}
+
+    /** The peer accepted a message that was posted, or uploaded with a snapshot. */
+    record Posted(Envelope envelope) implements InternalEvent {}
+
+    /**
+     * A post or snapshot upload failed.
+     *
+     * @param responded whether the peer or a proxy responded
+     * @param inDoubt whether the message is {@link PeerEvent.InDoubt} rather than {@link PeerEvent.Dropped}
+     */
+    record PostFailed(Envelope envelope, Throwable cause, boolean responded, boolean inDoubt)
+            implements InternalEvent {}
+
+    /** The peer announced its version in a stream request or response. */
+    record VersionAnnounced(ServerVersion version) implements InternalEvent {}
+
+    /** The peer's open streams have been silent for long enough to report it to Raft. */
+    record Silent() implements InternalEvent {}
+
+    /** A {@link Silent} peer has been silent for long enough to count as inactive. */
+    record Unresponsive(long silenceNanos) implements InternalEvent {}
+
+    /** A {@link Silent} peer is responding again. */
+    record Responsive() implements InternalEvent {}
+
+    /** A snapshot transfer is in progress. Emitted at most once per second for each transfer. */
+    record SnapshotProgressed(SnapshotProgress progress) implements InternalEvent {}
+
+    /**
+     * The result of sending a MsgSnap, with or without separate data, is about to be reported to Raft.
+     *
+     * @param failure the cause of the failure in human-readable form, or empty on success
+     */
+    record SnapshotReported(Envelope snapshot, Optional<String> failure) implements InternalEvent {}
+}
