@@ -44,6 +44,7 @@ public record Timers(
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
 
     private static final Duration PROBE_INTERVAL = Duration.ofSeconds(3);
+    private static final int TICKS_PER_INTERVAL = 5;
 
     /**
      * Delays between dials.
@@ -99,6 +100,11 @@ public record Timers(
      */
     public Duration remoteIdleTime() {
         return streamTimeout.multipliedBy(6);
+    }
+
+    /** Returns the period of a peer's timer, which bounds how late a link heartbeat, acknowledgement or timeout is. */
+    public Duration tickPeriod() {
+        return min(min(linkHeartbeatInterval, readTimeout).dividedBy(TICKS_PER_INTERVAL), ackInterval);
     }
 
     private static Duration atLeastDefault(Duration unreachableTimeout) {

@@ -76,11 +76,11 @@ public final class AckWriter {
         this.hasGroups = extensions.hasGroups();
         this.clock = clock;
 
-        this.flowingNanos = config.timers().ackInterval().toNanos() - Watchdog.periodNanos(config);
+        this.flowingNanos = config.timers().ackInterval().toNanos() - config.timers().tickPeriod().toNanos();
         // In quiet mode, acknowledgements are normally triggered by link heartbeats, so the timer is only a fallback.
         long margin = extensions.isQuiet()
                 ? config.timers().ackIdleInterval().toNanos() / 5 * 2
-                : -Watchdog.periodNanos(config);
+                : -config.timers().tickPeriod().toNanos();
         this.idleNanos = extensions.idleNanos(receiver.type(), config.timers().ackIdleInterval()) + margin;
         this.flowingMessages = extensions.isQuiet() && receiver.type() == StreamType.MESSAGE ? QUIET_MESSAGES : 1;
         this.mailbox = mailbox;

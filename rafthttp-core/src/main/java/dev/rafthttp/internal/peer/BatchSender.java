@@ -148,6 +148,11 @@ public final class BatchSender implements DialedStream, StreamSink {
     }
 
     @Override
+    public boolean isBatched() {
+        return true;
+    }
+
+    @Override
     public @Nullable Incarnation reader() {
         return reader;
     }

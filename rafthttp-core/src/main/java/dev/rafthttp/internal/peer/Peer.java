@@ -328,7 +328,7 @@ public final class Peer {
         FrameEncoder encoder = StreamCodecs.encoder(environment.config(), id, type, limits);
         OutboundStream stream = writer(type).newStream(wrapped, encoder, acknowledged, extensions, limits);
         Runnable attach = () -> {
-            stats().batched(type, sink instanceof BatchSender);
+            stats().batched(type, sink.isBatched());
             stats().negotiated(
                             type.lane(),
                             extensions.hasChecksums(),

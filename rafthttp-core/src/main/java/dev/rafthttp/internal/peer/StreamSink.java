@@ -25,6 +25,11 @@ public interface StreamSink {
         return null;
     }
 
+    /** Returns whether the bytes are sent in a series of requests instead of one body. */
+    default boolean isBatched() {
+        return false;
+    }
+
     /** Receives the outcome of a write. */
     interface WriteCompletion {
         /** Called when all bytes have been written to the socket. */

@@ -15,8 +15,6 @@ import dev.rafthttp.internal.util.Scheduler.Cancellable;
  * <p>The peer's mailbox owns the state, except where noted.
  */
 final class Watchdog {
-    private static final int TICKS_PER_INTERVAL = 5;
-
     /**
      * Maximum number of consecutive late ticks for which timeouts are suspended. Without this limit, a slow machine
      * would never close a dead stream.
@@ -47,16 +45,8 @@ final class Watchdog {
     Watchdog(PeerEnvironment environment, Peer peer) {
         this.environment = environment;
         this.peer = peer;
-        this.periodNanos = periodNanos(environment.config());
+        this.periodNanos = environment.config().timers().tickPeriod().toNanos();
         this.readTimeoutNanos = environment.config().timers().readTimeout().toNanos();
-    }
-
-    /** Returns the tick period, which bounds how late a link heartbeat, an acknowledgement or a timeout can be. */
-    static long periodNanos(TransportConfig config) {
-        Timers timers = config.timers();
-        long shortest = Math.min(
-                timers.linkHeartbeatInterval().toNanos(), timers.readTimeout().toNanos());
-        return Math.min(shortest / TICKS_PER_INTERVAL, timers.ackInterval().toNanos());
     }
 
     void start() {
