@@ -25,6 +25,9 @@ module dev.rafthttp.core {
     exports dev.rafthttp.internal.events to
             dev.rafthttp.client,
             dev.rafthttp.server;
+    exports dev.rafthttp.internal.health to
+            dev.rafthttp.client,
+            dev.rafthttp.server;
     exports dev.rafthttp.internal.memory to
             dev.rafthttp.client,
             dev.rafthttp.server;
@@ -34,6 +37,18 @@ module dev.rafthttp.core {
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.peer to
+            dev.rafthttp.client,
+            dev.rafthttp.server;
+    exports dev.rafthttp.internal.peer.common to
+            dev.rafthttp.client,
+            dev.rafthttp.server;
+    exports dev.rafthttp.internal.peer.dial to
+            dev.rafthttp.client,
+            dev.rafthttp.server;
+    exports dev.rafthttp.internal.peer.receive to
+            dev.rafthttp.client,
+            dev.rafthttp.server;
+    exports dev.rafthttp.internal.peer.send to
             dev.rafthttp.client,
             dev.rafthttp.server;
     exports dev.rafthttp.internal.protocol to

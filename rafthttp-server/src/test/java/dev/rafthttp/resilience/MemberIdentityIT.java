@@ -42,7 +42,7 @@ class MemberIdentityIT {
     private static final String REJECTED = "HTTP/1.1 412 Precondition Failed";
 
     private final LogLines rejections = LogLines.named("dev.rafthttp.internal.server.ClusterGuard");
-    private final LogLines dials = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
+    private final LogLines dials = LogLines.named("dev.rafthttp.internal.health.OutageLog");
     private final TestCa ca = new TestCa("ca");
     private final Queue<Message> received = new ConcurrentLinkedQueue<>();
     private final List<TestMember> members = new ArrayList<>();

@@ -9,7 +9,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.peer.RequestHistory;
+import dev.rafthttp.internal.peer.receive.RequestHistory;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.FileSnapshotStore;

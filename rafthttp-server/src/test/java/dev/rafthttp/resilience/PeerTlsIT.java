@@ -54,7 +54,7 @@ class PeerTlsIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.http.HandshakeFailureLog");
-    private final LogLines dials = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
+    private final LogLines dials = LogLines.named("dev.rafthttp.internal.health.OutageLog");
     private final TestCa ca = new TestCa("ca");
     private final Map<Lane, Queue<Message>> received = new ConcurrentHashMap<>();
     private final List<TestMember> members = new ArrayList<>();

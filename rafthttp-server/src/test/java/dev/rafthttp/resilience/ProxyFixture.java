@@ -31,8 +31,8 @@ abstract class ProxyFixture {
     static final Duration TIMEOUT = Duration.ofMinutes(1);
     static final List<Lane> STREAMS = List.of(Lane.MSGAPP, Lane.MESSAGE);
 
-    final LogLines log = LogLines.named("dev.rafthttp.internal.peer.StreamDialer");
-    private final LogLines outages = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
+    final LogLines log = LogLines.named("dev.rafthttp.internal.peer.dial.StreamDialer");
+    private final LogLines outages = LogLines.named("dev.rafthttp.internal.health.OutageLog");
     private final Map<Lane, List<Message>> received = new ConcurrentHashMap<>();
     private final List<Message> apps = new ArrayList<>();
     private final List<Message> heartbeats = new ArrayList<>();

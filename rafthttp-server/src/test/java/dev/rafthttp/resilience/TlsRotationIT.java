@@ -44,7 +44,7 @@ class TlsRotationIT {
 
     private final LogLines closed = LogLines.named("dev.rafthttp.internal.jetty.TrustSweep");
     private final LogLines reloads = LogLines.named("dev.rafthttp.internal.tls.TlsReloader");
-    private final LogLines streams = LogLines.named("dev.rafthttp.internal.peer.StreamDialer");
+    private final LogLines streams = LogLines.named("dev.rafthttp.internal.peer.dial.StreamDialer");
     private final LogLines rejections = LogLines.named("dev.rafthttp.internal.server");
     private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.http");
     private final SteadyLoad load = new SteadyLoad();

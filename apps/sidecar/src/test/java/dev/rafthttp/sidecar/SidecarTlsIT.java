@@ -34,7 +34,7 @@ class SidecarTlsIT extends SidecarPair {
     private final URI secureA = secure(peerA);
     private final URI secureB = secure(peerB);
     private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.http.HandshakeFailureLog");
-    private final LogLines dials = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
+    private final LogLines dials = LogLines.named("dev.rafthttp.internal.health.OutageLog");
     private final LogLines lost = LogLines.named("dev.rafthttp.internal.peer.Peer");
     private final LogLines reloads = LogLines.named("dev.rafthttp.internal.tls.TlsReloader");
     private PeerTls filesA;

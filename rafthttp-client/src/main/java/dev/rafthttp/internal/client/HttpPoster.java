@@ -3,7 +3,7 @@ package dev.rafthttp.internal.client;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.Poster;
+import dev.rafthttp.internal.peer.send.Poster;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.raftpb.Message;

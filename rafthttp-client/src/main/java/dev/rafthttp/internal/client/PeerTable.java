@@ -7,8 +7,8 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
+import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.RateLimitedLogger;
@@ -316,7 +316,7 @@ public final class PeerTable implements PeerRegistry {
         headers.advertise(urls);
     }
 
-    /** See {@link dev.rafthttp.internal.peer.LocalNode#replace}. */
+    /** See {@link dev.rafthttp.internal.peer.common.LocalNode#replace}. */
     void replaceNode(@Nullable RaftCallback next) {
         environment.node().replace(next);
         peers.values().forEach(each -> each.nodeReplaced(isRunning()));

@@ -2,9 +2,9 @@ package dev.rafthttp.internal.client;
 
 import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
-import dev.rafthttp.internal.peer.Incarnation;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.common.Incarnation;
+import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.util.Backoff;

@@ -11,7 +11,7 @@ import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.peer.Extensions;
+import dev.rafthttp.internal.peer.common.Extensions;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionReason.RequestKind;

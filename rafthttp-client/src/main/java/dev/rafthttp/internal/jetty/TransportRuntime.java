@@ -6,7 +6,7 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.memory.CgroupLimit;
 import dev.rafthttp.internal.net.UrlHost;
-import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.tls.TlsUsage;

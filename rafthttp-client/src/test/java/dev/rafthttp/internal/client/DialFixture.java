@@ -16,7 +16,7 @@ abstract class DialFixture {
     /** A redial delay long enough that no test sees a retry after a permanent rejection. */
     static final Duration NEVER = Duration.ofMinutes(10);
 
-    static final String OUTAGE_LOG = "dev.rafthttp.internal.stats.OutageLog";
+    static final String OUTAGE_LOG = "dev.rafthttp.internal.health.OutageLog";
 
     final Reports reports = new Reports();
     final LogLines log;

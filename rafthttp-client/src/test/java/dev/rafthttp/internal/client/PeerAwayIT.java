@@ -8,7 +8,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.TestMessages;
-import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.LogLines;

@@ -12,7 +12,7 @@ import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.SocketException;

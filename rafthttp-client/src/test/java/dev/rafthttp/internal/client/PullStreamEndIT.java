@@ -40,7 +40,7 @@ class PullStreamEndIT {
     private static final int REDIALS = 100;
 
     private final RecordingCallback raft = new RecordingCallback();
-    private final LogLines log = LogLines.named("dev.rafthttp.internal.stats.PeerLog");
+    private final LogLines log = LogLines.named("dev.rafthttp.internal.health.PeerLog");
     private final LogLines outages = LogLines.named(DialFixture.OUTAGE_LOG);
     private final ScriptedPeer peer;
     private PeerManager manager = new SendingTransport(pullConfig().build(), raft);

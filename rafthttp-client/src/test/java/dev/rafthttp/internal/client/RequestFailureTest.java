@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.fixture.PeerFixture;
-import dev.rafthttp.internal.peer.Dialers;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.common.PeerEnvironment;
+import dev.rafthttp.internal.peer.dial.Dialers;
 import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
 import java.time.Duration;
@@ -102,7 +102,7 @@ class RequestFailureTest {
     @FieldSource("FAILURES")
     void shouldRedialWhenDialThrows(Throwable failure) {
         RequestHeaders headers = new RequestHeaders(environment);
-        try (LogLines log = LogLines.named("dev.rafthttp.internal.peer.StreamDialer")) {
+        try (LogLines log = LogLines.named("dev.rafthttp.internal.peer.dial.StreamDialer")) {
             new Dialers(environment, new HttpConnector(environment, throwing(failure), headers, peer), peer).start();
             assertThat(requests).hasValue(2);
 

@@ -16,13 +16,31 @@ import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.GroupFrames;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.health.PeerHealth;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.peer.common.DialedStream;
+import dev.rafthttp.internal.peer.common.Extensions;
+import dev.rafthttp.internal.peer.common.Incarnation;
+import dev.rafthttp.internal.peer.common.PeerEnvironment;
+import dev.rafthttp.internal.peer.common.PeerEvents;
+import dev.rafthttp.internal.peer.common.RestartDetector;
+import dev.rafthttp.internal.peer.common.StreamCodecs;
+import dev.rafthttp.internal.peer.common.StreamLimits;
+import dev.rafthttp.internal.peer.common.StreamSink;
+import dev.rafthttp.internal.peer.common.UrlPicker;
+import dev.rafthttp.internal.peer.receive.DuplicateMemberDetector;
+import dev.rafthttp.internal.peer.receive.InboundLane;
+import dev.rafthttp.internal.peer.receive.Inbox;
+import dev.rafthttp.internal.peer.send.BlockSink;
+import dev.rafthttp.internal.peer.send.OrderedPosts;
+import dev.rafthttp.internal.peer.send.OutboundStream;
+import dev.rafthttp.internal.peer.send.Pipeline;
+import dev.rafthttp.internal.peer.send.Poster;
+import dev.rafthttp.internal.peer.send.StreamWriter;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
-import dev.rafthttp.internal.stats.PeerEvents;
-import dev.rafthttp.internal.stats.PeerHealth;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Stages;
@@ -55,7 +73,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link #mailbox} owns the dialers, the watchdog, the inbound lanes and the outbound message lane.
  *   <li>A second mailbox owns the outbound msgapp lane and the pipeline. These components may copy megabytes of
  *       data, and that work must not delay heartbeats.
- *   <li>The thread that reads a connection owns its decoder ({@link StreamReceiver}).
+ *   <li>The thread that reads a connection owns its decoder ({@code StreamReceiver}).
  *   <li>Only the queues and {@link PeerEvents} are shared.
  * </ul>
  */
@@ -361,7 +379,7 @@ public final class Peer {
     }
 
     /** Detaches a lane after a failed dial, and switches to the peer's next URL. */
-    void dialFailed(StreamType type, URI url, RaftTransportException cause, boolean isCanceled) {
+    public void dialFailed(StreamType type, URI url, RaftTransportException cause, boolean isCanceled) {
         urls.dialFailed(url);
         writer(type).dialFailed();
         events.emit(new PeerEvent.DialFailed(type, cause, isCanceled));
@@ -513,7 +531,7 @@ public final class Peer {
         return duplicates;
     }
 
-    RestartDetector restarts() {
+    public RestartDetector restarts() {
         return restarts;
     }
 
@@ -542,11 +560,11 @@ public final class Peer {
         return trustChecks;
     }
 
-    StreamWriter writer(StreamType type) {
+    public StreamWriter writer(StreamType type) {
         return type == StreamType.MSGAPP ? msgApp : message;
     }
 
-    Mailbox mailbox() {
+    public Mailbox mailbox() {
         return mailbox;
     }
 

@@ -2,10 +2,11 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.config.Timers;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.events.InternalEvent;
-import dev.rafthttp.internal.stats.PeerEvents;
+import dev.rafthttp.internal.peer.common.PeerEnvironment;
+import dev.rafthttp.internal.peer.common.PeerEvents;
+import dev.rafthttp.internal.peer.receive.InboundLane;
+import dev.rafthttp.internal.peer.send.StreamWriter;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 
 /**

@@ -3,21 +3,21 @@ package dev.rafthttp.internal.stats;
 import java.util.Arrays;
 
 /** Computes quantiles over the most recent durations. Thread-safe. */
-final class DurationWindow {
+public final class DurationWindow {
     private final long[] nanos;
     private long recorded;
 
     /** @param kept the window size */
-    DurationWindow(int kept) {
+    public DurationWindow(int kept) {
         nanos = new long[kept];
     }
 
-    synchronized void record(long duration) {
+    public synchronized void record(long duration) {
         nanos[(int) (recorded++ % nanos.length)] = duration;
     }
 
     /** Returns a quantile (0 to 1) in nanoseconds, or 0 if the window is empty. */
-    synchronized long quantile(double part) {
+    public synchronized long quantile(double part) {
         int count = (int) Math.min(recorded, nanos.length);
         if (count == 0) {
             return 0;

@@ -16,7 +16,7 @@ public final class MessageCounter {
     private int messages;
     private long bytes;
 
-    /** Receives the aggregated counts: {@link PeerEvents#sent} or {@link PeerEvents#received}. */
+    /** Receives the aggregated counts: {@code PeerEvents.sent} or {@code PeerEvents.received}. */
     @FunctionalInterface
     public interface Entry {
         void enter(Lane lane, MessageType type, int messages, long bytes);

@@ -62,7 +62,7 @@ public final class PeerStats implements InternalListener {
     }
 
     /** @param events receives the events of the snapshot meters */
-    PeerStats(Clock clock, InternalListener events) {
+    public PeerStats(Clock clock, InternalListener events) {
         this.clock = clock;
         this.events = events;
     }

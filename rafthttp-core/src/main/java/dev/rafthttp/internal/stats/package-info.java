@@ -1,4 +1,4 @@
-/** Counts and logs peer events, and dispatches them to listeners and to Raft. */
+/** Counts a peer's messages, round trips and snapshot bytes for its status. */
 @NullMarked
 package dev.rafthttp.internal.stats;
 

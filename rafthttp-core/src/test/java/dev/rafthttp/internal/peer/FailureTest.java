@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.peer;
 
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
-import static dev.rafthttp.internal.peer.WriterBench.assertWritten;
+import static dev.rafthttp.internal.peer.send.WriterBench.assertWritten;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Dialect;
@@ -21,9 +21,16 @@ import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.config.TransportHooks;
-import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
-import dev.rafthttp.internal.stats.Listeners;
-import dev.rafthttp.internal.stats.RaftReports;
+import dev.rafthttp.internal.events.Listeners;
+import dev.rafthttp.internal.health.RaftReports;
+import dev.rafthttp.internal.peer.common.PeerEnvironment;
+import dev.rafthttp.internal.peer.common.StreamSink;
+import dev.rafthttp.internal.peer.common.StreamSink.WriteCompletion;
+import dev.rafthttp.internal.peer.common.WriteScheduler;
+import dev.rafthttp.internal.peer.receive.StreamReceiver;
+import dev.rafthttp.internal.peer.send.Pipeline;
+import dev.rafthttp.internal.peer.send.Poster;
+import dev.rafthttp.internal.peer.send.WriterBench;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
@@ -55,7 +62,7 @@ class FailureTest {
                     Pipeline.class.getName(),
                     LimitedExecutor.class.getName(),
                     Mailbox.class.getName(),
-                    "dev.rafthttp.internal.stats.PeerLog",
+                    "dev.rafthttp.internal.health.PeerLog",
                     Listeners.class.getName())
             .map(LogLines::named)
             .toList();

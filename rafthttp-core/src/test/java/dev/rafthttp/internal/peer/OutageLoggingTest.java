@@ -9,6 +9,7 @@ import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.peer.send.OutboundStream;
 import dev.rafthttp.testkit.LogLines;
 import java.time.Duration;
 import java.util.List;

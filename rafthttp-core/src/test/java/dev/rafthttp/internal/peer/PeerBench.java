@@ -19,6 +19,11 @@ import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.codec.MsgAppV2Encoder;
+import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.peer.receive.InboundStream;
+import dev.rafthttp.internal.peer.receive.StreamReceiver;
+import dev.rafthttp.internal.peer.send.OutboundStream;
+import dev.rafthttp.internal.peer.send.WriterBench;
 import dev.rafthttp.raftpb.Message;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -32,38 +37,38 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /** Test harness for a {@link Peer} with scripted collaborators. */
-final class PeerBench {
-    static final MemberId ID = new MemberId(TestMessages.REMOTE);
-    static final URI URL = URI.create("http://peer:2380");
+public final class PeerBench {
+    public static final MemberId ID = new MemberId(TestMessages.REMOTE);
+    public static final URI URL = URI.create("http://peer:2380");
 
     /** Idle timeout of inbound streams. */
-    static final Duration MAX_SILENCE = Duration.ofSeconds(3);
+    public static final Duration MAX_SILENCE = Duration.ofSeconds(3);
 
-    final PeerFixture fixture = new PeerFixture();
-    final RecordingCallback raft = fixture.raft;
-    final RecordingListener metrics = fixture.metrics;
-    final ScriptedPoster poster = new ScriptedPoster();
-    final Peer peer;
+    public final PeerFixture fixture = new PeerFixture();
+    public final RecordingCallback raft = fixture.raft;
+    public final RecordingListener metrics = fixture.metrics;
+    public final ScriptedPoster poster = new ScriptedPoster();
+    public final Peer peer;
 
-    PeerBench() {
+    public PeerBench() {
         this(builder -> builder, false);
     }
 
-    PeerBench(UnaryOperator<TestConfig> changes, boolean remote) {
+    public PeerBench(UnaryOperator<TestConfig> changes, boolean remote) {
         this(changes, Dialect.PUSH, remote);
     }
 
-    PeerBench(UnaryOperator<TestConfig> changes, Dialect dialect, boolean remote) {
+    public PeerBench(UnaryOperator<TestConfig> changes, Dialect dialect, boolean remote) {
         peer = new Peer(fixture.environment(changes), ID, List.of(URL), dialect, remote, poster);
     }
 
     /** Creates a harness whose peer runs asynchronous tasks on {@code executor}. */
-    PeerBench(Executor executor) {
+    public PeerBench(Executor executor) {
         peer = new Peer(
                 fixture.environment(builder -> builder, executor), ID, List.of(URL), Dialect.PUSH, false, poster);
     }
 
-    OutboundStream attach(StreamType type, ScriptedSink sink) {
+    public OutboundStream attach(StreamType type, ScriptedSink sink) {
         FrameEncoder encoder = type == StreamType.MSGAPP
                 ? new MsgAppV2Encoder(TestMessages.LOCAL, TestMessages.REMOTE, FrameLimits.DEFAULT)
                 : new MessageEncoder();
@@ -73,28 +78,28 @@ final class PeerBench {
     }
 
     /** Detaches both lanes by failing a dial on each. */
-    void failDials() {
+    public void failDials() {
         peer.writer(StreamType.MSGAPP).dialFailed();
         peer.writer(StreamType.MESSAGE).dialFailed();
     }
 
     /** Accepts an inbound stream. */
-    StreamReceiver accept(StreamType type, InboundStream stream) {
+    public StreamReceiver accept(StreamType type, InboundStream stream) {
         return peer.inbound(type).accept(peer.inbox().recipient(), stream, MAX_SILENCE);
     }
 
-    StreamReceiver accept(StreamType type) {
+    public StreamReceiver accept(StreamType type) {
         return accept(type, new ScriptedInbound());
     }
 
-    StreamReceiver accept(StreamType type, Consumer<Throwable> closed) {
+    public StreamReceiver accept(StreamType type, Consumer<Throwable> closed) {
         return accept(type, new ScriptedInbound(closed));
     }
 
     /**
      * Sends the messages, advancing the clock after each one so that every message is written on the calling thread.
      */
-    void send(Message... messages) {
+    public void send(Message... messages) {
         for (Message message : messages) {
             peer.send(Envelope.of(message));
             rest();
@@ -106,7 +111,7 @@ final class PeerBench {
     }
 
     /** Advances the clock, running pending executor tasks every 10 ms. */
-    void pass(long millis) {
+    public void pass(long millis) {
         settle();
         for (long left = millis; left > 0; left -= 10) {
             fixture.scheduler.advance(Duration.ofMillis(Math.min(left, 10)));
@@ -115,40 +120,40 @@ final class PeerBench {
     }
 
     /** Runs the pending executor tasks, such as Raft callbacks and queue drains. */
-    void settle() {
+    public void settle() {
         fixture.executor.runAll();
     }
 
-    LaneStatus status(Lane lane) {
+    public LaneStatus status(Lane lane) {
         return Objects.requireNonNull(peer.status().lanes().get(lane));
     }
 
     /** Returns the labels of the messages successfully written to a message stream. */
-    static List<String> writtenTo(ScriptedSink sink) {
+    public static List<String> writtenTo(ScriptedSink sink) {
         return WriterBench.framesIn(sink).messages().stream()
                 .map(TestMessages::label)
                 .toList();
     }
 
     /** Returns the labels of the posted messages. */
-    List<String> posted() {
+    public List<String> posted() {
         return poster.posts().stream()
                 .map(post -> TestMessages.label(post.message()))
                 .toList();
     }
 
     /** Returns the labels of the messages that Raft accepted. */
-    List<String> processed() {
+    public List<String> processed() {
         return raft.processed().stream().map(TestMessages::label).toList();
     }
 
     /** Encodes messages as the frames that the remote member would send on a message stream. */
-    static ByteBuffer frames(Message... messages) {
+    public static ByteBuffer frames(Message... messages) {
         return framesAsGiven(Arrays.stream(messages).map(TestMessages::fromPeer).toArray(Message[]::new));
     }
 
     /** Encodes messages as a new inbound msgapp stream from the remote member. */
-    static ByteBuffer msgAppFrames(Message... messages) {
+    public static ByteBuffer msgAppFrames(Message... messages) {
         FrameBuffer buffer = new FrameBuffer();
         MsgAppV2Encoder encoder = new MsgAppV2Encoder(TestMessages.REMOTE, TestMessages.LOCAL, FrameLimits.DEFAULT);
         for (Message message : messages) {
@@ -158,7 +163,7 @@ final class PeerBench {
     }
 
     /** Encodes messages as message stream frames without rewriting {@code from} and {@code to}. */
-    static ByteBuffer framesAsGiven(Message... messages) {
+    public static ByteBuffer framesAsGiven(Message... messages) {
         FrameBuffer buffer = new FrameBuffer();
         MessageEncoder encoder = new MessageEncoder();
         List<ByteBuffer> pieces = new ArrayList<>();
@@ -174,5 +179,9 @@ final class PeerBench {
                 pieces.stream().mapToInt(ByteBuffer::remaining).sum());
         pieces.forEach(all::put);
         return all.flip();
+    }
+
+    public MemoryBudget memory() {
+        return peer.memory();
     }
 }

@@ -17,6 +17,9 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.peer.common.Incarnation;
+import dev.rafthttp.internal.peer.receive.StreamOrigin;
+import dev.rafthttp.internal.peer.receive.StreamReceiver;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.LogLines;
@@ -102,7 +105,7 @@ class PeerReceiveTest {
     void shouldRateLimitWarningsWhenProposalsAreDropped() {
         holdProposals();
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
-        try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.PeerLog")) {
+        try (LogLines lines = LogLines.named("dev.rafthttp.internal.health.PeerLog")) {
             for (int i = 0; i < 5000; i++) {
                 receiver.receive(frames(proposal(i)));
             }
@@ -140,7 +143,7 @@ class PeerReceiveTest {
                 throw new IOException("disk full");
             }
         });
-        try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.PeerLog")) {
+        try (LogLines lines = LogLines.named("dev.rafthttp.internal.health.PeerLog")) {
             receiver.receive(frames(heartbeat(1), heartbeat(2), heartbeat(3)));
 
             assertThat(lines.warnings())
@@ -200,7 +203,7 @@ class PeerReceiveTest {
                 .setType(MessageType.MsgVoteResp)
                 .build();
         StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
-        try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.PeerLog")) {
+        try (LogLines lines = LogLines.named("dev.rafthttp.internal.health.PeerLog")) {
             receiver.receive(framesAsGiven(
                     vote.toBuilder().setTo(3).build(),
                     vote.toBuilder().setFrom(3).build(),

@@ -22,6 +22,8 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.peer.common.StreamLimits;
+import dev.rafthttp.internal.peer.send.OutboundStream;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.LogLines;
@@ -411,7 +413,7 @@ class PeerSendTest {
     @Test
     void shouldRateLimitDropLogAndCountSuppressedLines() {
         PeerBench small = new PeerBench(builder -> builder.maxMessageBytes(1 << 20), false);
-        try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.PeerLog")) {
+        try (LogLines lines = LogLines.named("dev.rafthttp.internal.health.PeerLog")) {
             for (int i = 0; i < 1000; i++) {
                 small.peer.send(Envelope.of(proposal(i, 2 << 20)));
             }
@@ -446,7 +448,7 @@ class PeerSendTest {
     void shouldDropSilentlyWhenClosed() {
         bench.attach(StreamType.MESSAGE, message.completeManually());
         bench.send(heartbeat(1), heartbeat(2));
-        try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.PeerLog")) {
+        try (LogLines lines = LogLines.named("dev.rafthttp.internal.health.PeerLog")) {
             bench.peer.close();
             bench.send(heartbeat(3));
             bench.settle();

@@ -20,6 +20,7 @@ import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.peer.common.Extensions;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.Map;

@@ -9,6 +9,8 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.peer.common.Incarnation;
+import dev.rafthttp.internal.peer.send.OutboundStream;
 import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -2,10 +2,10 @@ package dev.rafthttp.internal.simulation;
 
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.error.CorruptFrameException;
-import dev.rafthttp.internal.peer.InboundStream;
-import dev.rafthttp.internal.peer.Incarnation;
-import dev.rafthttp.internal.peer.StreamReceiver;
-import dev.rafthttp.internal.peer.StreamSink;
+import dev.rafthttp.internal.peer.common.Incarnation;
+import dev.rafthttp.internal.peer.common.StreamSink;
+import dev.rafthttp.internal.peer.receive.InboundStream;
+import dev.rafthttp.internal.peer.receive.StreamReceiver;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -11,7 +11,7 @@ import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;

@@ -1,11 +1,11 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.memory.Quota;
-import dev.rafthttp.internal.peer.Acknowledgement;
-import dev.rafthttp.internal.peer.Batch;
-import dev.rafthttp.internal.peer.Batch.Position;
-import dev.rafthttp.internal.peer.BatchReceiver;
-import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.common.Acknowledgement;
+import dev.rafthttp.internal.peer.common.Batch;
+import dev.rafthttp.internal.peer.common.Batch.Position;
+import dev.rafthttp.internal.peer.common.PeerEnvironment;
+import dev.rafthttp.internal.peer.receive.BatchReceiver;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.util.LogText;

@@ -5,7 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.memory.Quota;
-import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;

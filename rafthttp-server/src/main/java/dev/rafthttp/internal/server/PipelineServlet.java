@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.jetty.ContentReader;
-import dev.rafthttp.internal.peer.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.common.LocalNode.Recipient;
+import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;

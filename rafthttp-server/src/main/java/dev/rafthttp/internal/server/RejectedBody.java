@@ -2,7 +2,7 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.http.LingeringClose;
 import dev.rafthttp.internal.jetty.ContentReader;
-import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.util.Scheduler;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;

@@ -168,7 +168,7 @@ class StreamEndIT {
                         .put((byte) 0x0f)
                         .put((byte) 0xff)
                         .array();
-        try (LogLines log = LogLines.named("dev.rafthttp.internal.stats.PeerLog");
+        try (LogLines log = LogLines.named("dev.rafthttp.internal.health.PeerLog");
                 ScriptedPeer peer = ScriptedPeer.onStream(member, type)) {
             peer.sendChunk(frame);
             peer.sendChunk(corrupt);

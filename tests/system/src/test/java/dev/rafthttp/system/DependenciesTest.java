@@ -39,6 +39,7 @@ class DependenciesTest {
                 .should()
                 .dependOnClassesThat(resideInAnyPackage(
                                 "dev.rafthttp.internal.client..",
+                                "dev.rafthttp.internal.health..",
                                 "dev.rafthttp.internal.peer..",
                                 "dev.rafthttp.internal.server..",
                                 "dev.rafthttp.internal.snapshot..",

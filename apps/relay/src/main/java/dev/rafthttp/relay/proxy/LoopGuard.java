@@ -2,7 +2,7 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.http.Rejections;
-import dev.rafthttp.internal.peer.Incarnation;
+import dev.rafthttp.internal.peer.common.Incarnation;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.util.function.Predicate;

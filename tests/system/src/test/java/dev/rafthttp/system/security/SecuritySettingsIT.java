@@ -222,7 +222,7 @@ class SecuritySettingsIT {
 
     @Test
     void shouldNotDialPlaintextPeerWhenCertificatesAreRequired() {
-        try (LogLines log = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
+        try (LogLines log = LogLines.named("dev.rafthttp.internal.health.OutageLog");
                 JettyRaftTransport plain = JettyRaftTransport.builder(B, Relays.CLUSTER)
                         .peerDialect(Dialect.ETCD)
                         .peer(A, UNREACHABLE_URL)

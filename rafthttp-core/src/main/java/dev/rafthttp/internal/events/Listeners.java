@@ -1,0 +1,102 @@
+package dev.rafthttp.internal.events;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.TransportListener;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+
+/** Combines a transport's listeners into one, and isolates the transport from their exceptions. Thread-safe. */
+public final class Listeners implements TransportListener {
+    private final List<TransportListener> all;
+    private final RateLimitedLogger log;
+
+    public Listeners(List<? extends TransportListener> all, Clock clock) {
+        this.all = List.copyOf(all);
+        this.log = new RateLimitedLogger(Listeners.class, clock::nanoTime);
+    }
+
+    @Override
+    public InternalListener forPeer(MemberId id) {
+        return new Combined(each -> each.forPeer(id));
+    }
+
+    @Override
+    public PeerListener forUnknown(MemberId id) {
+        return new Combined(each -> each.forUnknown(id));
+    }
+
+    private void failed(Throwable failure) {
+        log.error("listener threw an exception", failure);
+    }
+
+    // Each method has its own loop, because a shared one would allocate a lambda on the message path.
+    private final class Combined implements InternalListener {
+        private final PeerListener[] listeners;
+
+        Combined(Function<TransportListener, PeerListener> factory) {
+            List<PeerListener> found = new ArrayList<>();
+            for (TransportListener each : all) {
+                try {
+                    found.add(Objects.requireNonNull(factory.apply(each), "the peer's listener is null"));
+                } catch (RuntimeException | Error e) {
+                    failed(e);
+                }
+            }
+            listeners = found.toArray(PeerListener[]::new);
+        }
+
+        @Override
+        public void onEvent(PeerEvent event) {
+            for (PeerListener each : listeners) {
+                try {
+                    each.onEvent(event);
+                } catch (RuntimeException | Error e) {
+                    failed(e);
+                }
+            }
+        }
+
+        @Override
+        public void onEvent(InternalEvent event) {
+            for (PeerListener each : listeners) {
+                try {
+                    if (each instanceof InternalListener internal) {
+                        internal.onEvent(event);
+                    }
+                } catch (RuntimeException | Error e) {
+                    failed(e);
+                }
+            }
+        }
+
+        @Override
+        public void sent(Lane lane, MessageType type, int messages, long bytes) {
+            for (PeerListener each : listeners) {
+                try {
+                    each.sent(lane, type, messages, bytes);
+                } catch (RuntimeException | Error e) {
+                    failed(e);
+                }
+            }
+        }
+
+        @Override
+        public void received(Lane lane, MessageType type, int messages, long bytes) {
+            for (PeerListener each : listeners) {
+                try {
+                    each.received(lane, type, messages, bytes);
+                } catch (RuntimeException | Error e) {
+                    failed(e);
+                }
+            }
+        }
+    }
+}

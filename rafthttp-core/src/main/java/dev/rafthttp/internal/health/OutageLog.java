@@ -1,0 +1,225 @@
+package dev.rafthttp.internal.health;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.protocol.RejectionResponse;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.internal.util.Scheduler;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import javax.net.ssl.SSLException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Logs one line when a peer becomes unreachable and one when it recovers, regardless of how many streams, dials and
+ * messages fail in between. The first line is a warning, unless the peer has shut down cleanly. Thread-safe.
+ */
+public final class OutageLog {
+    private static final Logger LOG = LoggerFactory.getLogger(OutageLog.class);
+
+    /** The maximum number of outages logged per interval, so that a flapping link cannot flood the log. */
+    private static final int MAX_OUTAGES = 3;
+
+    /**
+     * The maximum number of distinct rejections logged per outage. A limit is needed because every response may have a
+     * different text.
+     */
+    private static final int MAX_REJECTIONS = 4;
+
+    /**
+     * How long to wait before warning about a lost stream. A sidecar closes its inbound streams just before it shuts
+     * down, and a clean shutdown should not cause a warning.
+     */
+    private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** An outage that begins within this time after a graceful close is logged as a shutdown. */
+    private static final long SHUTDOWN_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private enum State {
+        STARTING,
+        CONNECTED,
+        /** A stream was lost. The warning is deferred until the grace period expires. */
+        LOST,
+        SHUT_DOWN,
+        UNREACHABLE,
+        /** The peer is unreachable, but the tolerance or the rate limit has suppressed the warning so far. */
+        UNLOGGED
+    }
+
+    private final MemberId peer;
+    private final Scheduler clock;
+    private final long toleranceNanos;
+    private final Level warn;
+    private final Level info;
+    private final RateLimitedLogger limiter;
+    private final LongAdder dropped = new LongAdder();
+
+    // Guarded by this.
+    private final Set<StreamType> failedStreams = EnumSet.noneOf(StreamType.class);
+    private final Set<String> rejections = new HashSet<>();
+    private boolean isShutdownExpected;
+    private long gracefulCloseNanos;
+    private long startNanos;
+    private String lossWarning = "";
+    private Scheduler.Cancellable graceTimer = Scheduler.Cancellable.NONE;
+    private volatile State state = State.STARTING;
+
+    /**
+     * @param level WARN, or DEBUG if the application logs outages itself
+     * @param tolerance how long dials may fail before anything is logged
+     */
+    public OutageLog(MemberId peer, Scheduler clock, Level level, Duration tolerance) {
+        this.toleranceNanos = tolerance.toNanos();
+        this.peer = peer;
+        this.clock = clock;
+        this.warn = level;
+        this.info = level == Level.WARN ? Level.INFO : level;
+        this.limiter = new RateLimitedLogger(LOG, clock::nanoTime, MAX_OUTAGES);
+    }
+
+    boolean isOngoing() {
+        State current = state;
+        return current != State.STARTING && current != State.CONNECTED;
+    }
+
+    void messageDropped() {
+        dropped.increment();
+    }
+
+    /**
+     * Sets whether a shutdown is expected. A peer that closes its stream gracefully is either about to open another one
+     * or shutting down.
+     */
+    public synchronized void expectShutdown(boolean isExpected) {
+        if (isShutdownExpected && !isExpected) {
+            // The peer has restarted within the grace period.
+            endGrace();
+        }
+        isShutdownExpected = isExpected;
+        gracefulCloseNanos = clock.nanoTime();
+    }
+
+    synchronized void streamLost(StreamType type, Throwable cause) {
+        failedStreams.add(type);
+        String reason = Failures.brief(Objects.requireNonNullElse(cause.getCause(), cause));
+        if (!isOngoing()) {
+            lossWarning = "lost connection to peer " + peer + ": " + reason + "; reconnecting";
+            start();
+            state = State.LOST;
+            graceTimer = clock.schedule(this::endGrace, GRACE_NANOS);
+        }
+    }
+
+    private synchronized void endGrace() {
+        if (state == State.LOST) {
+            graceTimer.cancel();
+            logStart(lossWarning);
+        }
+    }
+
+    /** Logs a failed dial of a stream that must reopen before the outage ends. */
+    synchronized void dialFailed(StreamType type, RaftTransportException failure) {
+        failedStreams.add(type);
+        dialFailed(failure);
+    }
+
+    /**
+     * Logs a failed dial. Rejections are logged even during an outage, because they indicate a running but
+     * misconfigured peer.
+     */
+    public synchronized void dialFailed(RaftTransportException cause) {
+        start();
+        if (clock.nanoTime() - startNanos < toleranceNanos) {
+            return;
+        }
+        String line = cause.getMessage() + "; retrying";
+        if (!isRejection(cause)) {
+            failed(line);
+        } else if (state != State.UNREACHABLE) {
+            rejections.add(line);
+            warn(line);
+        } else if (rejections.size() < MAX_REJECTIONS && rejections.add(line)) {
+            LOG.atLevel(info).log("{}", line);
+        }
+    }
+
+    private static boolean isRejection(RaftTransportException failure) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof RejectionResponse response) {
+                return !RejectionReason.meansUnavailable(response.status());
+            }
+            // Treat only certificate errors and TLS alerts as rejections. Other TLS errors can also occur when a peer
+            // shuts down during the handshake.
+            if (cause instanceof SSLException
+                    && (cause.getCause() instanceof GeneralSecurityException
+                            || String.valueOf(cause.getMessage()).contains("fatal alert"))) {
+                return true;
+            }
+        }
+        return failure.isPermanent();
+    }
+
+    /** Records the start of an outage, unless an ongoing outage has already been logged. */
+    synchronized void failed(String line) {
+        start();
+        if (state == State.UNLOGGED) {
+            logStart(line);
+        }
+    }
+
+    private void logStart(String line) {
+        if (isShutdownExpected && startNanos - gracefulCloseNanos < SHUTDOWN_NANOS) {
+            state = State.SHUT_DOWN;
+            LOG.atLevel(info).log("peer {} has shut down", peer);
+        } else {
+            warn(line);
+        }
+    }
+
+    private void warn(String line) {
+        state = limiter.log(warn, "{}", line) ? State.UNREACHABLE : State.UNLOGGED;
+    }
+
+    private void start() {
+        if (!isOngoing()) {
+            startNanos = clock.nanoTime();
+            state = State.UNLOGGED;
+        }
+    }
+
+    synchronized void streamOpened(StreamType type) {
+        failedStreams.remove(type);
+        reached();
+    }
+
+    /** Ends the outage, unless a stream is still down. */
+    public synchronized void reached() {
+        if (state == State.CONNECTED || !failedStreams.isEmpty()) {
+            return;
+        }
+        endGrace();
+        long messages = dropped.sumThenReset();
+        if (state == State.STARTING) {
+            LOG.atLevel(info).log("connected to peer {}", peer);
+        } else if (state != State.UNLOGGED) {
+            long millis = TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - startNanos);
+            String drops = messages == 0 ? "" : " (" + LogText.count(messages, "message") + " dropped)";
+            LOG.atLevel(info).log("connected to peer {} after {} ms{}", peer, millis, drops);
+        }
+        state = State.CONNECTED;
+        isShutdownExpected = false;
+        rejections.clear();
+    }
+}

@@ -1,0 +1,252 @@
+package dev.rafthttp.internal.health;
+
+import dev.rafthttp.Direction;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.TransportStatus.Removal;
+import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.events.InternalEvent;
+import dev.rafthttp.internal.events.InternalListener;
+import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.FatalErrors;
+import dev.rafthttp.internal.util.LimitedExecutor;
+import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.util.Scheduler;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports events to the Raft node. Its {@code report} callbacks run on the executor, because the thread that emitted
+ * the event may be inside {@code send}; see {@link TransportHooks#reportExecutor}. Exceptions from Raft are
+ * logged, and JVM errors are also passed to the uncaught exception handler ({@link FatalErrors}). Thread-safe.
+ *
+ * <p>On the executor, callbacks about a peer's state run one at a time. This preserves their order, and prevents
+ * a fault that affects all peers from occupying one thread per peer.
+ *
+ * <p>The removal of this member is reported only once, and its details are retained.
+ */
+public final class RaftReports {
+    private static final Logger LOG = LoggerFactory.getLogger(RaftReports.class);
+
+    /**
+     * The maximum number of pending drop reports: one per 8 KiB of heap, up to 65,536. A limit is needed because a peer
+     * can report drops for any number of groups.
+     */
+    static final int MAX_WAITING_DROPS = (int) Math.min(1 << 16, MemoryBudget.HEAP_BYTES >> 13);
+
+    /** The minimum time between two reports that the same peer is unreachable. */
+    private static final long UNREACHABLE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final RaftCallback raft;
+    private final Executor executor;
+    private final Executor serial;
+    private final Scheduler clock;
+    private final AtomicReference<@Nullable Removal> removal = new AtomicReference<>();
+    private final Set<Drop> waitingDrops = ConcurrentHashMap.newKeySet();
+
+    private record Drop(MemberId peer, long group, DropReason reason) {}
+
+    /** @param executor runs the callbacks. Must not reject tasks */
+    public RaftReports(RaftCallback raft, Executor executor, Scheduler clock, TransportHooks hooks) {
+        this.raft = raft;
+        this.executor = hooks.reportExecutor(executor);
+        this.serial = hooks.reportExecutor(new LimitedExecutor(executor, 1));
+        this.clock = clock;
+    }
+
+    /** Returns the consumer of a peer's events. It emits what it concludes to {@code events}. */
+    public InternalListener forPeer(MemberId peer, PeerHealth health, InternalListener events) {
+        return new OfPeer(peer, health, events);
+    }
+
+    public void unreachable(MemberId peer) {
+        reportSerially("peer " + peer + " is unreachable", () -> raft.reportUnreachable(peer));
+    }
+
+    /** Reports the outcome of an outbound snapshot. */
+    public void snapshot(Envelope snapshot, SnapshotStatus status) {
+        String description = "a snapshot" + LogText.ofGroup(snapshot.group()) + " to peer " + snapshot.peer()
+                + " ended with " + status;
+        // Run the callbacks for group snapshots one at a time. Thousands of snapshots can finish at once, and each
+        // would otherwise occupy a thread.
+        (snapshot.group() == Envelope.NO_GROUP ? executor : serial)
+                .execute(() -> run(description, () -> raft.reportSnapshot(snapshot, status)));
+    }
+
+    /**
+     * Reports that a group's message was dropped, unless a callback for the same peer, group and reason is already
+     * pending.
+     *
+     * @return false if too many reports are pending, in which case the caller must report the peer as unreachable
+     */
+    public boolean dropped(MemberId peer, long group, DropReason reason) {
+        Drop drop = new Drop(peer, group, reason);
+        // Exempt drops for unknown peers from the limit. Only the local Raft node can cause them, and an unknown peer
+        // is never reported as unreachable.
+        if (reason != DropReason.UNKNOWN_PEER && waitingDrops.size() >= MAX_WAITING_DROPS) {
+            return waitingDrops.contains(drop);
+        }
+        if (waitingDrops.add(drop)) {
+            reportSerially("messages" + LogText.ofGroup(group) + " to peer " + peer + " were dropped", () -> {
+                waitingDrops.remove(drop);
+                raft.reportDropped(peer, group, reason);
+            });
+        }
+        return true;
+    }
+
+    /** Notifies Raft that a peer has reported the removal of this member. Only the first call has an effect. */
+    void removed(RemovedMemberException cause) {
+        Removal reported = new Removal(cause.reportedBy(), clock.now(), cause.getMessage());
+        if (removal.compareAndSet(null, reported)) {
+            executor.execute(() -> run("this member was removed", () -> raft.reportRemoved(cause)));
+        }
+    }
+
+    /** Returns the details of this member's removal, or empty if no peer has reported it. */
+    public Optional<Removal> removal() {
+        return Optional.ofNullable(removal.get());
+    }
+
+    private void reportSerially(String description, Runnable report) {
+        serial.execute(() -> run(description, report));
+    }
+
+    private static void run(String description, Runnable report) {
+        try {
+            report.run();
+        } catch (RuntimeException | Error e) {
+            LOG.error("Raft callback failed while reporting that {}", description, e);
+            FatalErrors.report(e);
+        }
+    }
+
+    /**
+     * Decides what to report about one peer. It is reported as unreachable at the start of an outage, and whenever
+     * messages are lost. Once it is closed, only the results of its snapshots are reported.
+     */
+    private final class OfPeer implements InternalListener {
+        private final MemberId peer;
+        private final PeerHealth health;
+        private final InternalListener events;
+        private volatile boolean inOutage;
+
+        /** Whether a report is pending. Only the thread that sets this flag may access {@link #nextReportNanos}. */
+        private final AtomicBoolean pending = new AtomicBoolean();
+
+        private long nextReportNanos = clock.nanoTime();
+
+        OfPeer(MemberId peer, PeerHealth health, InternalListener events) {
+            this.peer = peer;
+            this.health = health;
+            this.events = events;
+        }
+
+        @Override
+        public void onEvent(PeerEvent event) {
+            if (event instanceof PeerEvent.Dropped drop && drop.direction() == Direction.OUTBOUND) {
+                ended(drop.envelope(), drop.error());
+                lost(drop.lane(), drop.group(), drop.reason());
+            } else if (event instanceof PeerEvent.DialFailed dial) {
+                checkRemoved(dial.cause());
+                // A dial loses no message, so it is reported only if it starts an outage.
+                if (!dial.canceled() && !inOutage) {
+                    scheduleUnreachable();
+                }
+            } else if (event instanceof PeerEvent.StreamClosed stream && stream.isOutboundLoss()) {
+                scheduleUnreachable();
+            } else if (event instanceof PeerEvent.StreamOpened stream && health.provesReachable(stream)) {
+                inOutage = false;
+            } else if (event instanceof PeerEvent.Unreachable) {
+                unreachable(peer);
+            }
+        }
+
+        @Override
+        public void onEvent(InternalEvent event) {
+            if (event instanceof InternalEvent.DroppedByPeer drop) {
+                lost(drop.group(), DropReason.BACKLOG_FULL);
+            } else if (event instanceof InternalEvent.Posted post) {
+                inOutage = false;
+                ended(post.envelope(), null);
+            } else if (event instanceof InternalEvent.PostFailed post) {
+                checkRemoved(post.cause());
+                if (post.inDoubt()) {
+                    ended(post.envelope(), Failures.brief(post.cause()));
+                    lost(Lane.PIPELINE, post.envelope().group(), DropReason.UNREACHABLE);
+                }
+            } else if (event instanceof InternalEvent.Silent) {
+                scheduleUnreachable();
+            } else if (event instanceof InternalEvent.Responsive) {
+                inOutage = false;
+            } else if (event instanceof InternalEvent.SnapshotReported result) {
+                snapshot(
+                        result.snapshot(), result.failure().isEmpty() ? SnapshotStatus.FINISH : SnapshotStatus.FAILURE);
+            }
+        }
+
+        private void checkRemoved(Throwable cause) {
+            if (cause instanceof RemovedMemberException notice) {
+                removed(notice);
+            }
+        }
+
+        private void ended(Envelope envelope, @Nullable String failure) {
+            if (envelope.message().getType() == MessageType.MsgSnap) {
+                events.onEvent(new InternalEvent.SnapshotReported(envelope, Optional.ofNullable(failure)));
+            }
+        }
+
+        private void lost(Lane lane, long group, DropReason reason) {
+            // A group uses the pipeline lane only for snapshots, which have their own report.
+            if (group == Envelope.NO_GROUP || lane != Lane.PIPELINE) {
+                lost(group, reason);
+            }
+        }
+
+        /** Reports a loss to its group only, unless the cause affects all groups. */
+        private void lost(long group, DropReason reason) {
+            boolean affectsAll =
+                    group == Envelope.NO_GROUP || reason == DropReason.STREAM_LOST || reason == DropReason.UNREACHABLE;
+            if (!health.isClosed() && (affectsAll || !dropped(peer, group, reason))) {
+                scheduleUnreachable();
+            }
+        }
+
+        private void scheduleUnreachable() {
+            inOutage = true;
+            if (!health.isClosed() && !pending.get() && pending.compareAndSet(false, true)) {
+                long delay = nextReportNanos - clock.nanoTime();
+                if (delay > 0) {
+                    clock.schedule(this::emitUnreachable, delay);
+                } else {
+                    emitUnreachable();
+                }
+            }
+        }
+
+        private void emitUnreachable() {
+            nextReportNanos = clock.nanoTime() + UNREACHABLE_INTERVAL_NANOS;
+            pending.set(false);
+            if (!health.isClosed()) {
+                events.onEvent(new PeerEvent.Unreachable());
+            }
+        }
+    }
+}

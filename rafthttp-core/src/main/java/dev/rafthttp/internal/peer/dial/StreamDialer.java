@@ -1,0 +1,427 @@
+package dev.rafthttp.internal.peer.dial;
+
+import dev.rafthttp.Dialect;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.config.Timers;
+import dev.rafthttp.internal.error.ClusterMismatchException;
+import dev.rafthttp.internal.error.IncompatibleVersionException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.net.UrlHost;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.common.PeerEnvironment;
+import dev.rafthttp.internal.peer.dial.Connector.Certificates;
+import dev.rafthttp.internal.peer.dial.Dial.State;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.protocol.RejectionResponse;
+import dev.rafthttp.internal.util.Backoff;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.FatalErrors;
+import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.internal.util.Scheduler.Cancellable;
+import dev.rafthttp.spi.PeerEvent;
+import java.net.URI;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps one stream to or from a peer open, redialing with backoff. The stream carries this member's messages in the
+ * push dialect, and the peer's messages in etcd's dialect. The peer's mailbox owns the state.
+ *
+ * <p>When the {@link RenewalPolicy} asks for another stream, a successor is dialed while the current stream continues.
+ * The current stream ends only if the successor opens: this member finishes a push stream, and in etcd's dialect the
+ * peer closes it.
+ */
+final class StreamDialer {
+    private static final Logger LOG = LoggerFactory.getLogger(StreamDialer.class);
+
+    /**
+     * Maximum value of the dial timeout multiplier. With the default settings, the dial timeout is at most 4 s, so a
+     * peer that has moved is reached at its new address within 5 s.
+     */
+    private static final int MAX_TIMEOUT_MULTIPLIER = 4;
+
+    /** The dial timeout multiplier of a successor, which needs an additional round trip and delays no messages. */
+    private static final int RENEWAL_TIMEOUT_MULTIPLIER = 2;
+
+    // Bounds of the delay after a failed renewal. A corrected certificate is in use well within a minute.
+    private static final long MIN_RENEWAL_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long MAX_RENEWAL_RETRY_NANOS = TimeUnit.SECONDS.toNanos(16);
+
+    /** What happens when the current dial ends. */
+    private enum Mode {
+        REDIAL,
+        /** Do not dial again until the application requests it. */
+        ON_REQUEST,
+        /** Dial once more, because the application has requested it. */
+        REQUESTED,
+        CLOSED
+    }
+
+    private final PeerEnvironment environment;
+    private final Timers timers;
+    private final Connector connector;
+    private final Peer peer;
+    private final StreamType type;
+    private final Backoff backoff;
+    private final Backoff renewalBackoff;
+    private final RenewalPolicy policy;
+    private final RateLimitedLogger renewalLog;
+
+    private Mode mode;
+    private @Nullable Dial current;
+    private Cancellable redialTimer = Cancellable.NONE;
+
+    /**
+     * Multiplier for the dial timeout; doubles each time a dial times out. With a fixed timeout, every dial to an
+     * overloaded peer could be aborted before it is accepted.
+     */
+    private int timeoutMultiplier = 1;
+
+    /** Certificates of the last stream that this member dialed and the peer accepted. */
+    private @Nullable Certificates dialed;
+
+    /** The certificates presumed to be in use on the stream dialed by the peer. */
+    private @Nullable Certificates served;
+
+    private boolean hasLoggedBatches;
+    private volatile boolean isMisdirected;
+
+    StreamDialer(PeerEnvironment environment, Connector connector, Peer peer, StreamType type) {
+        this.environment = environment;
+        this.timers = environment.config().timers();
+        this.connector = connector;
+        this.peer = peer;
+        this.type = type;
+        this.mode = environment.hooks().isAutoDial(peer.id(), type) ? Mode.REDIAL : Mode.ON_REQUEST;
+        // In etcd's dialect, never redial faster than etcd does. Jitter can halve the delay, so double the minimum.
+        long min = peer.dialect() == Dialect.PUSH
+                ? timers.redial().min().toNanos()
+                : 2 * timers.redial().pull().toNanos();
+        this.backoff = new Backoff(min, Math.max(min, timers.redial().max().toNanos()), environment.random());
+        this.renewalBackoff = new Backoff(MIN_RENEWAL_RETRY_NANOS, MAX_RENEWAL_RETRY_NANOS, environment.random());
+        this.policy = new RenewalPolicy(environment, connector, peer);
+        this.renewalLog = new RateLimitedLogger(StreamDialer.class, environment.scheduler()::nanoTime);
+    }
+
+    /** Starts dialing, unless dials are triggered on demand by the application. */
+    void start() {
+        if (mode == Mode.REDIAL) {
+            dial();
+        }
+    }
+
+    /** Dials now, or after the current dial ends. */
+    void dial() {
+        if (current != null) {
+            mode = mode == Mode.ON_REQUEST ? Mode.REQUESTED : mode;
+        } else if (mode != Mode.CLOSED
+                && (peer.dialect() == Dialect.PUSH
+                        || environment.node().recipient().isAttached())) {
+            redialTimer.cancel();
+            redialTimer = Cancellable.NONE;
+            try {
+                dialCurrent(policy.initial(), null);
+            } catch (RuntimeException | Error e) {
+                onFailed(peer.urls().pick(), State.DIALING, reportUnexpected(e));
+            }
+        }
+    }
+
+    /** Resets the backoff, and starts a dial that is waiting for it. */
+    void skipBackoff() {
+        backoff.reset();
+        if (!redialTimer.equals(Cancellable.NONE)) {
+            dial();
+        }
+    }
+
+    /** Logs an exception that a dial has thrown, and returns it as the dial's failure. */
+    RaftTransportException reportUnexpected(Throwable e) {
+        FatalErrors.report(e);
+        LOG.error("unexpected error while dialing the {} stream to peer {}", type.label(), peer.id(), e);
+        return new PeerUnreachableException("cannot dial peer " + peer.id() + ": " + Failures.brief(e), e);
+    }
+
+    private void dialCurrent(ConnectionSpec spec, @Nullable RaftTransportException streamFailure) {
+        Dial dial = new Dial(spec, this, connector, peer, environment.scheduler());
+        dial.streamFailure = streamFailure;
+        dial.turn.complete(null);
+        current = dial;
+        served = served == null ? spec.certificates() : served;
+        dial.start(type, timeoutNanos(timeoutMultiplier));
+    }
+
+    private void dialSuccessor(Dial old, ConnectionSpec spec) {
+        Dial dial = new Dial(spec, this, connector, peer, environment.scheduler());
+        old.successor = dial;
+        dial.start(type, timeoutNanos(RENEWAL_TIMEOUT_MULTIPLIER));
+    }
+
+    private long timeoutNanos(int multiplier) {
+        return peer.health().detector().dialNanos(timers.dialTimeout().toNanos() * multiplier);
+    }
+
+    /** Compares the stream with what it should be. If they differ, starts a renewal after the given delay. */
+    void review(long delayNanos) {
+        Dial dial = current;
+        if (dial == null || dial.state != State.OPEN || policy.replacement(dial) == null) {
+            return;
+        }
+        dial.state = State.RENEWING;
+        dial.schedule(delayNanos, () -> {
+            if (dial.state == State.RENEWING && mode != Mode.CLOSED) {
+                ConnectionSpec spec = policy.replacement(dial);
+                if (spec == null) {
+                    dial.state = State.OPEN;
+                } else {
+                    dialSuccessor(dial, spec);
+                }
+            }
+        });
+    }
+
+    /** See {@link Dialers#closeInvalid}. */
+    void closeIfInvalid() {
+        String reason = current == null ? null : policy.invalidReason(current);
+        if (current != null && reason != null) {
+            current.abort(new PeerUnreachableException(reason));
+        }
+    }
+
+    /**
+     * Closes the stream that the peer has dialed in etcd's dialect, if the peer has since accepted newer certificates
+     * and will not renew the stream itself.
+     */
+    void reviewServed() {
+        if (peer.dialect() != Dialect.ETCD || !peer.isAttached(type) || dialed == null || dialed.equals(served)) {
+            return;
+        }
+        served = dialed;
+        // etcd never renews its streams. If dials are on demand, a renewal by the reader would also close the stream
+        // that supplies this one.
+        if (peer.duplicates().isDialedByEtcd(type) || mode != Mode.REDIAL) {
+            LOG.info(
+                    "closing the {} stream to peer {} so that the peer redials; new connections use {}",
+                    type.label(),
+                    peer.id(),
+                    dialed);
+            peer.writer(type).finish();
+        }
+    }
+
+    void onOpened(Dial dial) {
+        Dial replaced = dial.equals(current) ? null : current;
+        isMisdirected = false;
+        renewalBackoff.reset();
+        peer.urls().reached(dial.spec.url());
+        policy.opened(dial, replaced);
+        logChanges(dial.spec, replaced != null);
+        dialed = dial.spec.certificates();
+        if (replaced != null) {
+            replaced.finish();
+        }
+    }
+
+    private void logChanges(ConnectionSpec spec, boolean isRenewal) {
+        if (dialed != null && !dialed.equals(spec.certificates())) {
+            String certificates = Objects.toString(spec.certificates(), "no certificates");
+            LOG.info("reopened the {} stream with peer {} using {}", type.label(), peer.id(), certificates);
+        }
+        if (hasLoggedBatches && !spec.isBatched()) {
+            hasLoggedBatches = false;
+            LOG.info("switching back to streams for peer {} at {}", peer.id(), spec.url());
+        }
+        List<URI> urls = peer.urls().urls();
+        if (!isRenewal && type == StreamType.MESSAGE && !urls.contains(spec.url())) {
+            LOG.warn("peer {} is unreachable at {}; using its advertised URL {}", peer.id(), urls, spec.url());
+        }
+    }
+
+    /**
+     * Handles the end of a dial or its stream.
+     *
+     * @param last the dial's state before it ended
+     * @param failure why the dial failed, or null if the stream had opened
+     */
+    void onEnded(Dial dial, State last, @Nullable RaftTransportException failure) {
+        Dial old = current;
+        if (old == null || mode == Mode.CLOSED) {
+            return;
+        }
+        if (dial.equals(old.successor)) {
+            old.successor = null;
+            if (old.state == State.RENEWING && failure != null) {
+                onRenewalFailed(old, dial, failure);
+            }
+        } else if (dial.equals(old) && failure == null) {
+            onLost(dial, last);
+        } else if (dial.equals(old) && failure != null) {
+            onRejected(dial, last, failure);
+        }
+    }
+
+    private void onRenewalFailed(Dial old, Dial dial, RaftTransportException cause) {
+        if (dial.isBlockedByProxy() && !dial.spec.batched().equals(old.spec)) {
+            dialSuccessor(old, dial.spec.batched());
+            return;
+        }
+        if (dial.isBlockedByProxy() && !hasLoggedBatches && type == StreamType.MESSAGE) {
+            // Both lanes use the same network path, so only one logs it.
+            hasLoggedBatches = true;
+            LOG.warn(
+                    "sending batches instead of streaming to peer {} at {} because a proxy {}",
+                    peer.id(),
+                    dial.spec.url(),
+                    dial.wasAcknowledged()
+                            ? "delays streams; for HAProxy, set 'option http-no-delay'"
+                            : "buffers streams; for nginx, set 'proxy_http_version 1.1', 'proxy_request_buffering off'"
+                                    + " and 'client_max_body_size 0'"
+                                    + " (Apache httpd cannot be configured for streaming)");
+        }
+        old.state = State.OPEN;
+        policy.renewalFailed(old, dial.spec);
+        if (policy.replacement(old) == null) {
+            LOG.debug("keeping the {} stream with peer {}: {}", type.label(), peer.id(), cause.getMessage());
+        } else {
+            renewalLog.warn("cannot renew the {} stream with peer {}: {}", type.label(), peer.id(), cause.getMessage());
+            review(renewalBackoff.nextNanos());
+        }
+    }
+
+    private void onLost(Dial dial, State last) {
+        boolean isGraceful = last == State.FINISHING;
+        long age = environment.scheduler().nanoTime() - dial.openedNanos;
+        // Do not reset the backoff if the peer accepts streams and then closes them immediately.
+        if (isGraceful || age >= timers.redial().max().toNanos()) {
+            backoff.reset();
+        }
+        // After a graceful close, use the longest dial timeout. The peer is known to be alive, and a timeout would drop
+        // the queued messages.
+        timeoutMultiplier = isGraceful ? MAX_TIMEOUT_MULTIPLIER : Math.max(1, timeoutMultiplier / 2);
+        Dial successor = dial.successor;
+        boolean isReplaced = isGraceful || (peer.dialect() == Dialect.ETCD && last != State.ABORTED);
+        if (successor != null && isReplaced && policy.invalidReason(successor) == null) {
+            current = successor;
+            successor.turn.complete(null);
+            review(0);
+        } else {
+            dial.abortSuccessor(new PeerUnreachableException("renewal canceled"));
+            redialAfter(isGraceful ? 0 : backoff.nextNanos());
+        }
+    }
+
+    /**
+     * Handles a failed dial. If a proxy may have blocked the stream, retries with batches and keeps the messages queued
+     * in the meantime.
+     */
+    private void onRejected(Dial dial, State last, RaftTransportException cause) {
+        if (environment.scheduler().nanoTime() - dial.startNanos
+                >= timers.dialTimeout().toNanos()) {
+            timeoutMultiplier = Math.min(2 * timeoutMultiplier, MAX_TIMEOUT_MULTIPLIER);
+        } else if (dial.streamFailure == null && !dial.isBlockedByProxy()) {
+            timeoutMultiplier = 1;
+        }
+        if (last != State.ABORTED && dial.isBlockedByProxy()) {
+            dialCurrent(dial.spec.batched(), cause);
+            return;
+        }
+        boolean isFromMember = cause instanceof IncompatibleVersionException;
+        if (cause.getCause() instanceof RejectionResponse response) {
+            isFromMember |= response.header(Protocol.CLUSTER_ID) != null && !isUnknownPath(response);
+            if (!isFromMember && !RejectionReason.meansUnavailable(response.status())) {
+                policy.batchesUnsupported();
+            }
+        }
+        // The stream's failure is more informative than that of the fallback, unless a member has stated a reason.
+        RaftTransportException reported = isFromMember ? cause : Objects.requireNonNullElse(dial.streamFailure, cause);
+        onFailed(dial.spec.url(), last, reported);
+    }
+
+    private static boolean isUnknownPath(RejectionResponse response) {
+        return response.status() == RejectionReason.METHOD_NOT_ALLOWED.status()
+                || (response.status() == RejectionReason.NOT_FOUND.status()
+                        && !response.body().startsWith(RejectionReason.SENDER_NOT_FOUND.text()));
+    }
+
+    private void onFailed(URI url, State last, RaftTransportException cause) {
+        RejectionResponse response = cause.getCause() instanceof RejectionResponse rejection ? rejection : null;
+        isMisdirected = cause instanceof ClusterMismatchException
+                || (response != null
+                        && !RejectionReason.isFromMember(environment.config().clusterId(), response::header));
+        if (response == null || response.status() == RejectionReason.TO_FIELD_MISMATCH.status()) {
+            peer.urls().missed(url);
+        }
+        peer.dialFailed(type, url, cause, last == State.ABORTED);
+        redialAfter(cause.isPermanent() ? permanentFailureDelayNanos(url) : backoff.nextNanos());
+    }
+
+    private long permanentFailureDelayNanos(URI url) {
+        if (isMisdirected && !UrlHost.isLiteral(UrlHost.of(url).name())) {
+            // Retry soon, because the DNS record may be updated to point to the peer at any moment.
+            return timers.redial().max().toNanos();
+        }
+        long delay = timers.redial().afterRejection().toNanos();
+        return delay + Backoff.jitter(delay, environment.random());
+    }
+
+    private void redialAfter(long delayNanos) {
+        current = null;
+        if (mode == Mode.REDIAL) {
+            redialTimer = environment.scheduler().schedule(() -> peer.mailbox().execute(this::dial), delayNanos);
+        } else if (mode == Mode.REQUESTED) {
+            mode = Mode.ON_REQUEST;
+            dial();
+        }
+    }
+
+    /** Returns whether the last dial reached a server other than the peer. Thread-safe. */
+    boolean isMisdirected() {
+        return isMisdirected;
+    }
+
+    /** Returns whether a stream is being opened or replaced. */
+    boolean isInTransition() {
+        return current != null && current.state != State.OPEN;
+    }
+
+    /** Aborts the current dial or stream, and cancels any pending dial request. */
+    void abandon(Throwable cause) {
+        if (mode == Mode.REQUESTED) {
+            mode = Mode.ON_REQUEST;
+            // The application expects an outcome for every request.
+            var canceled = new PeerUnreachableException("dial canceled: " + Failures.brief(cause));
+            peer.events().emit(new PeerEvent.DialFailed(type, canceled, true));
+        }
+        if (current != null) {
+            current.abort(cause);
+        }
+    }
+
+    /**
+     * Stops redialing and closes the lane's outbound stream gracefully. The stage completes when the peer confirms the
+     * close.
+     */
+    CompletionStage<Void> finish() {
+        mode = Mode.CLOSED;
+        if (current != null) {
+            current.abortSuccessor(new PeerUnreachableException("the transport is closing"));
+        }
+        Dial pushing = peer.dialect() == Dialect.PUSH && peer.isAttached(type) ? current : null;
+        peer.writer(type).finish();
+        return pushing == null ? CompletableFuture.completedStage(null) : pushing.ended;
+    }
+
+    void close(Throwable cause) {
+        abandon(cause);
+        mode = Mode.CLOSED;
+        redialTimer.cancel();
+    }
+}

@@ -1,0 +1,341 @@
+package dev.rafthttp.internal.peer.receive;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.error.CustomResponse;
+import dev.rafthttp.internal.error.NodeDetachedException;
+import dev.rafthttp.internal.peer.common.LocalNode.Recipient;
+import dev.rafthttp.internal.peer.common.PeerEnvironment;
+import dev.rafthttp.internal.peer.common.PeerEvents;
+import dev.rafthttp.internal.peer.common.RestartDetector;
+import dev.rafthttp.internal.protocol.MessageRules;
+import dev.rafthttp.internal.protocol.RemovalCheck;
+import dev.rafthttp.internal.queue.GroupDispatcher;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.FatalErrors;
+import dev.rafthttp.internal.util.Stages;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Validates the messages from one peer and delivers them to Raft. Thread-safe.
+ *
+ * <p>Each message is delivered to the {@link Recipient} of its stream, post or upload, or not at all; see {@link
+ * #nodeOf}.
+ *
+ * <p>Backpressure from Raft normally pauses the stream or post that carried the message. Group messages and proposals
+ * wait in a bounded backlog instead, so that reading continues. The proposal backlog corresponds to etcd's {@code
+ * propc}. Raft does not accept proposals while there is no leader, so waiting proposals must not block the votes that
+ * would elect one.
+ */
+public final class Inbox {
+    private final PeerEnvironment environment;
+    private final MemberId peer;
+    private final PeerEvents events;
+    private final RestartDetector restarts;
+    private final MessageRules rules;
+    private final Consumer<Envelope> backlogFull;
+    private final PendingPosts pendingPosts;
+    private volatile boolean closed;
+
+    /** The backlog of the last node that needed one. Replaced with this object's lock held. */
+    private volatile @Nullable Backlog backlog;
+
+    /** @param backlogFull receives each group message that does not fit in the backlog */
+    public Inbox(
+            MemberId peer,
+            PeerEnvironment environment,
+            PeerEvents events,
+            RestartDetector restarts,
+            Consumer<Envelope> backlogFull) {
+        TransportConfig config = environment.config();
+        this.environment = environment;
+        this.peer = peer;
+        this.events = events;
+        this.restarts = restarts;
+        this.rules =
+                new MessageRules(config.memberId(), new RemovalCheck(environment.callback()), config.unknownTypes());
+        this.backlogFull = backlogFull;
+        this.pendingPosts = new PendingPosts(environment.memory());
+    }
+
+    public PendingPosts pendingPosts() {
+        return pendingPosts;
+    }
+
+    /**
+     * Delivers a message from a stream. Called by the reading thread.
+     *
+     * @return a stage that completes when reading may continue, or fails if Raft throws a fatal error; null if the
+     *     message was rejected and counted as dropped
+     */
+    @Nullable CompletionStage<Void> take(Recipient recipient, Lane lane, Envelope envelope) {
+        // Messages are also rejected once this peer has been closed. A closed peer's streams stay open until its
+        // mailbox processes the close, and a replacement peer may already have delivered newer messages by then.
+        DropReason rejected = closed ? DropReason.CLOSED : check(lane, envelope);
+        if (rejected != null) {
+            events.droppedReceived(lane, envelope, rejected);
+            return null;
+        }
+        restarts.nodeActive();
+        boolean isInGroup = envelope.group() != Envelope.NO_GROUP;
+        if (!isInGroup && envelope.message().getType() != MessageType.MsgProp) {
+            return process(recipient, lane, envelope);
+        }
+        Backlog current = backlog;
+        if (current == null || !current.recipient.equals(recipient)) {
+            current = openBacklog(recipient);
+        }
+        // Always treat a group's message as accepted. The backlog counts its own drops, which can occur long after the
+        // message has been acknowledged.
+        return current.dispatcher.dispatch(envelope) || isInGroup ? RaftCallback.ACCEPTED : null;
+    }
+
+    /** Returns the recipient's backlog, which is closed if the node has detached or the peer is closed. */
+    private Backlog openBacklog(Recipient recipient) {
+        Backlog opened = new Backlog(recipient);
+        Backlog stale = opened;
+        synchronized (this) {
+            Backlog current = backlog;
+            if (current != null && current.recipient.equals(recipient)) {
+                return current;
+            }
+            if (recipient.isAttached() && !closed) {
+                stale = current;
+                backlog = opened;
+            }
+        }
+        if (stale != null) {
+            stale.dispatcher.close();
+        }
+        return opened;
+    }
+
+    /**
+     * Returns the node to which a message is about to be delivered. If that node has detached, counts the message as
+     * dropped and returns null. Every delivery passes this check; earlier ones only avoid needless work.
+     */
+    private @Nullable RaftCallback nodeOf(Recipient recipient, Lane lane, Envelope envelope) {
+        RaftCallback node = recipient.node();
+        if (node == null) {
+            events.droppedReceived(lane, envelope, DropReason.NO_NODE);
+        }
+        return node;
+    }
+
+    /**
+     * Returns the node to which a post or snapshot is about to be delivered.
+     *
+     * @throws NodeDetachedException if that node has detached. The message has been counted as dropped
+     */
+    public RaftCallback requireNode(Recipient recipient, Envelope posted) {
+        RaftCallback node = nodeOf(recipient, Lane.PIPELINE, posted);
+        if (node == null) {
+            throw new NodeDetachedException();
+        }
+        return node;
+    }
+
+    private @Nullable DropReason check(Lane lane, Envelope envelope) {
+        return envelope.group() == Envelope.NO_GROUP
+                ? rules.checkReceived(envelope.message(), peer, lane)
+                : rules.checkInGroup(envelope.message(), peer, lane);
+    }
+
+    private static CompletionStage<Void> requireStage(CompletionStage<Void> result) {
+        return Objects.requireNonNull(result, "RaftCallback.process returned null");
+    }
+
+    /** Passes a message to Raft. Returns null if it was dropped instead. */
+    private @Nullable CompletionStage<Void> process(Recipient recipient, Lane lane, Envelope envelope) {
+        RaftCallback node = nodeOf(recipient, lane, envelope);
+        if (node == null) {
+            return null;
+        }
+        MessageType type = envelope.message().getType();
+        CompletionStage<Void> accepted;
+        try {
+            accepted = requireStage(node.process(envelope));
+        } catch (Exception | Error e) {
+            return failed(recipient, lane, type, e);
+        }
+        return Stages.isDone(accepted)
+                ? RaftCallback.ACCEPTED
+                : accepted.exceptionallyCompose(failure -> failed(recipient, lane, type, Failures.cause(failure)));
+    }
+
+    /**
+     * Logs and counts a failure of the Raft callback.
+     *
+     * @throws Error if the failure is fatal, so that the stream is closed
+     */
+    private CompletionStage<Void> failed(Recipient recipient, Lane lane, MessageType type, Throwable failure) {
+        if (failure instanceof Error error && FatalErrors.isFatal(error)) {
+            FatalErrors.report(error);
+            throw error;
+        }
+        if (failure instanceof InterruptedException) {
+            Thread.currentThread().interrupt();
+        }
+        // Do not count the failure if the Raft node has detached. In that case, the node fails the pending messages
+        // and counts them itself.
+        if (recipient.isAttached()) {
+            events.emit(new PeerEvent.ProcessFailed(lane, type, failure));
+        }
+        return RaftCallback.ACCEPTED;
+    }
+
+    /** The messages that wait for one node. Failures never close the stream, because other groups share it. */
+    private final class Backlog implements GroupDispatcher.Handler {
+        private final Recipient recipient;
+        private final GroupDispatcher dispatcher;
+
+        Backlog(Recipient recipient) {
+            this.recipient = recipient;
+            this.dispatcher = new GroupDispatcher(
+                    environment.memory(),
+                    environment.config().capacities().queueMessages(),
+                    environment.scheduler()::nanoTime,
+                    environment.executor(),
+                    this);
+        }
+
+        @Override
+        public CompletionStage<Void> process(Envelope envelope) {
+            Lane lane = laneOf(envelope);
+            MessageType type = envelope.message().getType();
+            CompletionStage<Void> accepted;
+            try {
+                accepted = Objects.requireNonNullElse(
+                        Inbox.this.process(recipient, lane, envelope), RaftCallback.ACCEPTED);
+            } catch (Error reported) {
+                accepted = CompletableFuture.failedStage(reported);
+            }
+            return Stages.isDone(accepted)
+                    ? accepted
+                    : accepted.exceptionallyCompose(reported -> {
+                        events.emit(new PeerEvent.ProcessFailed(lane, type, Failures.cause(reported)));
+                        return RaftCallback.ACCEPTED;
+                    });
+        }
+
+        @Override
+        public void dropped(Envelope envelope, DropReason reason) {
+            if (reason != DropReason.BACKLOG_FULL) {
+                events.droppedReceived(laneOf(envelope), envelope, closed ? reason : DropReason.NO_NODE);
+            } else if (envelope.group() == Envelope.NO_GROUP) {
+                // Do not report the drop to Raft, because the peer is still reachable.
+                events.droppedReceived(Lane.MESSAGE, envelope, DropReason.PROPOSALS_FULL);
+            } else {
+                backlogFull.accept(envelope);
+            }
+        }
+
+        private static Lane laneOf(Envelope envelope) {
+            return envelope.group() == Envelope.NO_GROUP
+                    ? Lane.MESSAGE
+                    : Lane.inGroup(envelope.message().getType());
+        }
+    }
+
+    /**
+     * Delivers a posted message.
+     *
+     * @return the result of {@link RaftCallback#process}
+     * @throws Exception if the callback throws or the node has detached
+     */
+    public CompletionStage<Void> deliverPost(Recipient recipient, Message m) throws Exception {
+        Envelope envelope = new Envelope(peer, Envelope.NO_GROUP, m);
+        RaftCallback node = requireNode(recipient, envelope);
+        acceptPost(m);
+        try {
+            CompletionStage<Void> accepted = requireStage(environment.hooks().processPost(envelope, node));
+            return Stages.isDone(accepted)
+                    ? RaftCallback.ACCEPTED
+                    : accepted.whenComplete((done, failure) -> {
+                        if (failure != null) {
+                            postFailed(m, Failures.cause(failure));
+                        }
+                    });
+        } catch (Exception | Error e) {
+            postFailed(m, e);
+            throw e;
+        }
+    }
+
+    private void postFailed(Message m, Throwable failure) {
+        if (failure instanceof Error error) {
+            FatalErrors.report(error);
+        } else if (!(failure instanceof CustomResponse)) {
+            events.emit(new PeerEvent.ProcessFailed(Lane.PIPELINE, m.getType(), failure));
+        }
+    }
+
+    /** Validates a posted message. If it is invalid, counts it as dropped and returns the reason. */
+    public Optional<DropReason> checkPost(Message m) {
+        Envelope envelope = new Envelope(peer, Envelope.NO_GROUP, m);
+        return countDrop(envelope, check(Lane.PIPELINE, envelope));
+    }
+
+    /**
+     * Validates a message that arrives with snapshot data. If the message is invalid, counts it as dropped and returns
+     * the reason.
+     */
+    public Optional<DropReason> checkSnapshot(long group, Message m) {
+        Envelope envelope = new Envelope(peer, group, m);
+        return countDrop(
+                envelope,
+                group == Envelope.NO_GROUP ? rules.checkReceivedSnapshot(m, peer) : check(Lane.PIPELINE, envelope));
+    }
+
+    private Optional<DropReason> countDrop(Envelope posted, @Nullable DropReason reason) {
+        if (reason != null) {
+            events.droppedReceived(Lane.PIPELINE, posted, reason);
+        }
+        return Optional.ofNullable(reason);
+    }
+
+    /**
+     * Counts a posted message as received. The caller is responsible for delivering the message and any snapshot data.
+     */
+    public void acceptPost(Message m) {
+        events.received(Lane.PIPELINE, m.getType(), 1, m.getSerializedSize());
+    }
+
+    /** Returns the recipient of a stream or upload that begins now. */
+    public Recipient recipient() {
+        return environment.node().recipient();
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    /** Drops the backlog if its node has detached or the peer is closed. */
+    public void discardStaleBacklog() {
+        Backlog current;
+        synchronized (this) {
+            current = backlog;
+        }
+        if (current != null && (closed || !current.recipient.isAttached())) {
+            current.dispatcher.close();
+        }
+    }
+
+    /** Drops the backlog and all later messages from streams. */
+    public void close() {
+        closed = true;
+        discardStaleBacklog();
+    }
+}

@@ -1,0 +1,277 @@
+package dev.rafthttp.internal.peer.send;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
+import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.events.InternalEvent;
+import dev.rafthttp.internal.peer.common.Incarnation;
+import dev.rafthttp.internal.peer.common.PeerEvents;
+import dev.rafthttp.internal.peer.common.UrlPicker;
+import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.protocol.RejectionResponse;
+import dev.rafthttp.internal.queue.MessageQueue;
+import dev.rafthttp.internal.queue.QueuedMessage;
+import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.EventLoopThread;
+import dev.rafthttp.internal.util.Flusher;
+import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.util.Mailbox;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import java.net.URI;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends each message in its own post, like etcd's {@code pipeline}. Used for MsgSnap, and for other messages while no
+ * stream is attached. Posts may be reordered, unless they pass through {@link OrderedPosts}. If the peer is unavailable, the queued messages are dropped, just as when
+ * a stream is lost. Urgent messages are sent first, and one of the concurrent posts is reserved for them.
+ *
+ * <p>Thread-safe. The mailbox owns the state.
+ */
+public final class Pipeline {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Pipeline.class);
+
+    /** If the queue exceeds this size, an event loop hands the encoding off to another thread. */
+    private static final int EVENT_LOOP_BYTES = 256 << 10;
+
+    private final MessageQueue queue;
+    private final int maxInFlight;
+    private final Poster poster;
+    private final UrlPicker urls;
+    private final PeerEvents events;
+    private final Mailbox mailbox;
+    private final Flusher flusher;
+    private final Runnable onDelivered;
+
+    /** Atomic because status queries read it outside the mailbox. */
+    private final AtomicInteger inFlight = new AtomicInteger();
+
+    /** The incarnation to which the queued messages were sent, or null if it is unknown. Written in the mailbox. */
+    private volatile @Nullable Incarnation addressee;
+
+    private int bulkInFlight;
+
+    /** Aborts the latest post of a MsgApp; null once that post has ended. */
+    private @Nullable CompletableFuture<Throwable> appendAborted;
+
+    /** @param onDelivered run in the mailbox whenever the peer's node has accepted a post */
+    public Pipeline(
+            TransportConfig config,
+            Clock clock,
+            Mailbox mailbox,
+            Poster poster,
+            UrlPicker urls,
+            PeerEvents events,
+            Runnable onDelivered) {
+        this.onDelivered = onDelivered;
+        this.queue = new MessageQueue(
+                config.memory(),
+                config.capacities().pipelineQueue(),
+                clock::nanoTime,
+                (envelope, reason) -> events.dropped(
+                        Lane.PIPELINE, envelope, reason == DropReason.QUEUE_FULL ? DropReason.NO_ROUTE : reason));
+        this.maxInFlight = config.capacities().pipelineInFlight();
+        this.poster = poster;
+        this.urls = urls;
+        this.events = events;
+        this.mailbox = mailbox;
+        this.flusher = new Flusher(mailbox, this::step);
+    }
+
+    /**
+     * Queues a message and posts it as soon as possible. Returns false if the message was dropped, in which case the
+     * drop has already been reported.
+     */
+    public boolean offer(QueuedMessage message) {
+        if (!queue.offer(message.withEncodedCopy())) {
+            return false;
+        }
+        flusher.signal();
+        return true;
+    }
+
+    /** Queues a message, and returns a stage that completes when its post has ended or it was dropped. */
+    CompletionStage<Void> submit(QueuedMessage message) {
+        CompletionStage<Void> ended = queue.submit(message.withEncodedCopy());
+        flusher.signal();
+        return ended;
+    }
+
+    /** Aborts the latest post of a MsgApp, if it is in flight. Call in the mailbox. */
+    void abortAppend(Throwable cause) {
+        if (appendAborted != null) {
+            appendAborted.complete(cause);
+        }
+    }
+
+    public @Nullable Incarnation addressee() {
+        return addressee;
+    }
+
+    /** Addresses later posts to an incarnation, and drops the messages that were queued for another one. */
+    public void address(@Nullable Incarnation next) {
+        mailbox.execute(() -> {
+            // A slow response may state an incarnation that has since been replaced.
+            if (next != null && next.precedes(addressee)) {
+                return;
+            }
+            if (addressee != null && !addressee.equals(next)) {
+                queue.clear(DropReason.STREAM_LOST);
+            }
+            addressee = next;
+        });
+    }
+
+    /** Drops the queued messages and any that are offered later. Posts in flight end when the HTTP client is closed. */
+    public void close() {
+        mailbox.execute(() -> queue.close(null));
+    }
+
+    public MessageQueue queue() {
+        return queue;
+    }
+
+    public LaneStatus status() {
+        return events.stats().status(Lane.PIPELINE, false, queue.messages(), queue.bytes(), inFlight.get());
+    }
+
+    private boolean step() {
+        if (EventLoopThread.isCurrent() && queue.bytes() > EVENT_LOOP_BYTES && inFlight.get() < maxInFlight) {
+            mailbox.endTurn();
+            flusher.signal();
+            return false;
+        }
+        while (inFlight.get() < maxInFlight && queue.messages() > 0) {
+            // Count the message as in flight before dequeuing it, so that a concurrent status query cannot miss it.
+            inFlight.incrementAndGet();
+            CompletableFuture<Throwable> aborted = new CompletableFuture<>();
+            MessageQueue.Dequeued dequeued =
+                    queue.poll(0, bulkInFlight < Math.max(1, maxInFlight - 1), aborted::complete);
+            if (dequeued == null) {
+                inFlight.decrementAndGet();
+                break;
+            }
+            start(new Post(dequeued, urls.pick(), aborted));
+        }
+        return false;
+    }
+
+    private void start(Post post) {
+        bulkInFlight += post.isBulk ? 1 : 0;
+        if (post.message.getType() == MessageType.MsgApp) {
+            appendAborted = post.aborted;
+        }
+        try {
+            poster.post(post.url, post.message, post);
+        } catch (RuntimeException | Error e) {
+            // Copying a large message may exhaust the heap. In that case, fail only this post.
+            post.failed(e);
+            LOG.error("failed to send POST request to {}", post.url, e);
+        }
+    }
+
+    /** A post in flight. Only its first outcome is recorded. */
+    private final class Post implements Poster.Outcome {
+
+        private final MessageQueue.Dequeued dequeued;
+        private final Envelope envelope;
+        private final Message message;
+        private final boolean isBulk;
+        private final URI url;
+        private final CompletableFuture<Throwable> aborted;
+        private boolean begun;
+        private boolean ended;
+
+        Post(MessageQueue.Dequeued dequeued, URI url, CompletableFuture<Throwable> aborted) {
+            this.envelope = dequeued.takeMessages().get(0).envelope();
+            this.dequeued = dequeued;
+            this.message = envelope.message();
+            this.isBulk = QueuedMessage.isBulk(envelope);
+            this.url = url;
+            this.aborted = aborted;
+        }
+
+        @Override
+        public void abortable(Consumer<Throwable> abort) {
+            var unused = aborted.thenAccept(abort);
+        }
+
+        @Override
+        public void progressed() {
+            queue.recordProgress();
+        }
+
+        @Override
+        public void begun() {
+            mailbox.execute(() -> {
+                if (!ended) {
+                    begun = true;
+                    events.sent(Lane.PIPELINE, message.getType(), 1, message.getSerializedSize());
+                }
+            });
+        }
+
+        @Override
+        public void delivered() {
+            end(() -> {
+                events.emit(new InternalEvent.Posted(envelope));
+                onDelivered.run();
+            });
+        }
+
+        @Override
+        public void rejected(RaftTransportException cause) {
+            end(() -> {
+                urls.unreachable(url);
+                events.postRejected(envelope, cause);
+                if (cause.getCause() instanceof RejectionResponse response
+                        && RejectionReason.meansUnavailable(response.status())) {
+                    queue.clear(DropReason.STREAM_LOST);
+                }
+            });
+        }
+
+        @Override
+        public void failed(Throwable cause) {
+            end(() -> {
+                urls.unreachable(url);
+                events.postFailed(envelope, begun, cause);
+                queue.clear(DropReason.STREAM_LOST);
+            });
+        }
+
+        @SuppressWarnings("ReferenceEquality")
+        private void end(Runnable outcome) {
+            mailbox.execute(() -> {
+                if (!ended) {
+                    ended = true;
+                    appendAborted = aborted == appendAborted ? null : appendAborted;
+                    dequeued.release();
+                    bulkInFlight -= isBulk ? 1 : 0;
+                    flusher.signal();
+                    try {
+                        outcome.run();
+                    } finally {
+                        inFlight.decrementAndGet();
+                    }
+                }
+            });
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "pipeline, " + LogText.count(inFlight.get(), "POST request") + " in flight, "
+                + LogText.count(queue.messages(), "message") + " waiting";
+    }
+}

@@ -1,0 +1,102 @@
+package dev.rafthttp.internal.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.Direction;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.RecordingListener;
+import dev.rafthttp.fixture.RecordingStats;
+import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.internal.events.InternalEvent;
+import dev.rafthttp.internal.peer.common.PeerEvents;
+import dev.rafthttp.spi.PeerEvent;
+import dev.rafthttp.spi.PeerEvent.StreamEnd;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+
+class ActivityTest {
+    private final VirtualScheduler clock = new VirtualScheduler();
+    private final RecordingListener metrics = new RecordingListener();
+    private final PeerEvents events = new RecordingStats(new RecordingCallback(), metrics, clock, Runnable::run).path;
+    private final Envelope message = Envelope.of(TestMessages.heartbeat(1));
+    private int streams;
+
+    private void attach() {
+        events.emit(new PeerEvent.StreamOpened(StreamType.values()[streams++], Direction.OUTBOUND));
+    }
+
+    private void detach() {
+        StreamType type = StreamType.values()[--streams];
+        events.emit(new PeerEvent.StreamClosed(type, Direction.OUTBOUND, new IOException("reset"), StreamEnd.LOST));
+    }
+
+    @Test
+    void shouldBeInactiveInitially() {
+        assertThat(events.health().activeSince()).isEmpty();
+    }
+
+    @Test
+    void shouldRecordTimeOfFirstAttach() {
+        Instant attached = clock.now();
+        attach();
+        clock.advance(Duration.ofSeconds(1));
+        attach();
+        detach();
+        clock.advance(Duration.ofSeconds(1));
+
+        assertThat(events.health().activeSince()).contains(attached);
+        assertThat(metrics.count("active", true)).isEqualTo(1);
+    }
+
+    @Test
+    void shouldBecomeInactiveWhenLastStreamDetaches() {
+        attach();
+        attach();
+        detach();
+
+        detach();
+
+        assertThat(events.health().activeSince()).isEmpty();
+        assertThat(metrics.count("active", false)).isEqualTo(1);
+    }
+
+    @Test
+    void shouldResetActivationTimeAfterFailedPost() {
+        events.emit(new InternalEvent.Posted(message));
+        events.postFailed(message, false, new IOException("refused"));
+        clock.advance(Duration.ofSeconds(1));
+        Instant again = clock.now();
+        events.emit(new InternalEvent.Posted(message));
+        clock.advance(Duration.ofSeconds(1));
+        events.emit(new InternalEvent.Posted(message));
+
+        assertThat(events.health().activeSince()).contains(again);
+    }
+
+    @Test
+    void shouldStayActiveWhenPostFailsWhileStreamIsAttached() {
+        attach();
+
+        events.postFailed(message, false, new IOException("refused"));
+
+        assertThat(events.health().activeSince()).isPresent();
+    }
+
+    @Test
+    void shouldStayInactiveAfterClose() {
+        attach();
+        events.emit(new PeerEvent.Closed());
+
+        events.emit(new InternalEvent.Posted(message));
+        attach();
+
+        assertThat(events.health().activeSince()).isEmpty();
+        assertThat(metrics.count("active", true)).isEqualTo(1);
+        assertThat(metrics.count("active", false)).isEqualTo(1);
+    }
+}

@@ -1,0 +1,185 @@
+package dev.rafthttp.internal.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.fixture.PeerFixture;
+import dev.rafthttp.fixture.RecordingStats;
+import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.events.InternalEvent;
+import dev.rafthttp.internal.peer.common.PeerEvents;
+import dev.rafthttp.spi.PeerEvent;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class UnreachableReporterTest {
+    private static final MemberId PEER = new MemberId(2);
+
+    private final PeerFixture fixture = new PeerFixture();
+    private final PeerEvents events = new RecordingStats(fixture).path;
+
+    private void loseMessage() {
+        events.dropped(Lane.MESSAGE, Envelope.of(TestMessages.heartbeat(1)), DropReason.STREAM_LOST);
+    }
+
+    private void failDial() {
+        events.emit(new PeerEvent.DialFailed(StreamType.MESSAGE, new PeerUnreachableException("refused"), false));
+    }
+
+    @Test
+    void shouldReportOnceWhenOnePostFails() {
+        events.postFailed(Envelope.of(TestMessages.heartbeat(1)), false, new PeerUnreachableException("refused"));
+        fixture.scheduler.advance(Duration.ofSeconds(10));
+
+        assertReports(1);
+    }
+
+    @Test
+    void shouldNotReportWhenDialIsCanceled() {
+        events.emit(new PeerEvent.DialFailed(StreamType.MESSAGE, new PeerUnreachableException("moved"), true));
+
+        assertReports(0);
+    }
+
+    @Test
+    void shouldReportOnceWhenOutageBegins() {
+        loseMessage();
+        loseMessage();
+        loseMessage();
+
+        assertReports(1);
+        assertThat(fixture.raft.unreachable()).containsExactly(PEER);
+        assertThat(fixture.metrics.count("unreachable")).isEqualTo(1);
+    }
+
+    @Test
+    void shouldNotReportOnCallerThread() {
+        loseMessage();
+
+        assertThat(fixture.raft.unreachable()).isEmpty();
+        assertThat(fixture.executor.pending()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldReportOncePerSecondWhenMessagesAreLost() {
+        for (int i = 0; i < 35; i++) {
+            loseMessage();
+            fixture.scheduler.advance(Duration.ofMillis(100));
+        }
+
+        assertReports(4);
+    }
+
+    @Test
+    void shouldDeferReportWhenPreviousReportWasRecent() {
+        loseMessage();
+        fixture.scheduler.advance(Duration.ofMillis(500));
+        loseMessage();
+
+        fixture.scheduler.advance(Duration.ofSeconds(10));
+
+        assertReports(2);
+    }
+
+    @Test
+    void shouldNotRepeatReportWithoutFurtherMessageLoss() {
+        loseMessage();
+
+        fixture.scheduler.advance(Duration.ofSeconds(10));
+
+        assertReports(1);
+    }
+
+    @Test
+    void shouldReportImmediatelyWhenNewOutageBeginsAfterInterval() {
+        loseMessage();
+        events.emit(new InternalEvent.Responsive());
+        fixture.scheduler.advance(Duration.ofSeconds(1));
+
+        loseMessage();
+
+        assertReports(2);
+    }
+
+    @Test
+    void shouldDeferReportWhenNewOutageBeginsWithinInterval() {
+        loseMessage();
+        fixture.scheduler.advance(Duration.ofMillis(300));
+        events.emit(new InternalEvent.Responsive());
+        loseMessage();
+        loseMessage();
+        assertReports(1);
+
+        fixture.scheduler.advance(Duration.ofMillis(699));
+        assertReports(1);
+        fixture.scheduler.advance(Duration.ofMillis(1));
+
+        assertReports(2);
+    }
+
+    @Test
+    void shouldCancelDeferredReportWhenClosed() {
+        loseMessage();
+        events.emit(new InternalEvent.Responsive());
+        loseMessage();
+
+        events.emit(new PeerEvent.Closed());
+        fixture.scheduler.advance(Duration.ofSeconds(2));
+
+        assertReports(1);
+    }
+
+    @Test
+    void shouldReportOncePerSecondWhenLinkFlaps() {
+        for (int i = 0; i < 2500; i++) {
+            loseMessage();
+            events.emit(new InternalEvent.Responsive());
+            fixture.scheduler.advance(Duration.ofMillis(1));
+        }
+
+        assertReports(3);
+    }
+
+    @Test
+    void shouldReportOnceWhenDialsKeepFailing() {
+        for (int dial = 0; dial < 200; dial++) {
+            failDial();
+            fixture.scheduler.advance(Duration.ofMillis(225));
+        }
+
+        assertReports(1);
+    }
+
+    @Test
+    void shouldReportAgainWhenMessagesAreLostDuringOutage() {
+        failDial();
+        fixture.scheduler.advance(Duration.ofSeconds(30));
+        loseMessage();
+        failDial();
+        fixture.scheduler.advance(Duration.ofSeconds(1));
+        failDial();
+
+        assertReports(2);
+    }
+
+    @Test
+    void shouldReportAgainWhenDialFailsAfterRecovery() {
+        failDial();
+        events.emit(new InternalEvent.Responsive());
+        fixture.scheduler.advance(Duration.ofSeconds(1));
+
+        failDial();
+
+        assertReports(2);
+    }
+
+    private void assertReports(int count) {
+        fixture.executor.runAll();
+        assertThat(fixture.raft.unreachable()).hasSize(count);
+    }
+}

@@ -1,0 +1,289 @@
+package dev.rafthttp.internal.peer.dial;
+
+import static dev.rafthttp.fixture.TestMessages.heartbeat;
+import static dev.rafthttp.fixture.TestMessages.proposal;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.peer.PeerBench;
+import dev.rafthttp.internal.peer.common.Acknowledgement;
+import dev.rafthttp.internal.peer.common.Batch;
+import dev.rafthttp.internal.peer.common.Batch.Position;
+import dev.rafthttp.internal.peer.common.DialedStream;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.raftpb.Message;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class BatchSenderTest {
+    private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
+
+    private final PeerBench bench = new PeerBench();
+    private final Queue<Post> inFlight = new ArrayDeque<>();
+    private final List<String> events = new ArrayList<>();
+
+    /** The concatenated bodies of all posts that the test has responded to. */
+    private final ByteArrayOutputStream accepted = new ByteArrayOutputStream();
+
+    private final BatchSender sender = new BatchSender(
+            bench.fixture.environment(),
+            bench.peer,
+            StreamType.MESSAGE,
+            (batch, outcome) -> {
+                assertThat(inFlight).isEmpty();
+                inFlight.add(new Post(batch, outcome));
+                return () -> events.add("aborted");
+            },
+            new DialedStream.Listener() {
+                @Override
+                public void opened() {
+                    events.add("opened");
+                }
+
+                @Override
+                public void lost() {
+                    events.add("lost");
+                }
+
+                @Override
+                public void rejected(RaftTransportException cause) {
+                    events.add("rejected: " + cause.getMessage());
+                }
+
+                @Override
+                public void expired() {}
+
+                @Override
+                public void acknowledged(long roundTripNanos) {}
+
+                @Override
+                public CompletableFuture<Void> turn() {
+                    return CompletableFuture.completedFuture(null);
+                }
+
+                @Override
+                public boolean hasSuccessor() {
+                    return false;
+                }
+            });
+
+    private record Post(Batch batch, BatchSender.Outcome outcome) {}
+
+    private Batch next() {
+        bench.settle();
+        return inFlight.element().batch;
+    }
+
+    private Batch respond(long delivered, boolean isConsumed) {
+        Batch batch = next();
+        assertThat(batch.offset()).isEqualTo(accepted.size());
+        accepted.writeBytes(batch.body().array());
+        inFlight.remove().outcome.responded(new Batch.Response(new Acknowledgement(delivered, 0, 0), isConsumed));
+        bench.pass(1);
+        return batch;
+    }
+
+    private void fail(RaftTransportException cause) {
+        bench.settle();
+        inFlight.remove().outcome.failed(cause);
+        bench.pass(100);
+    }
+
+    private void open() {
+        sender.open();
+        assertThat(respond(0, true).position()).isEqualTo(Position.FIRST);
+    }
+
+    /** Responds to posts until the sender is idle, and returns the batch sizes. */
+    private List<Integer> drain() {
+        List<Integer> sizes = new ArrayList<>();
+        for (bench.settle(); !inFlight.isEmpty(); ) {
+            sizes.add(respond(0, true).body().remaining());
+        }
+        return sizes;
+    }
+
+    private void assertAccepted(Message... messages) {
+        assertThat(ByteBuffer.wrap(accepted.toByteArray())).isEqualTo(PeerBench.framesAsGiven(messages));
+    }
+
+    @Test
+    void shouldBatchMessagesWhilePostIsInFlight() {
+        open();
+        bench.send(heartbeat(1), heartbeat(2), heartbeat(3));
+
+        respond(1, true);
+        assertAccepted(heartbeat(1));
+        respond(3, true);
+
+        assertAccepted(heartbeat(1), heartbeat(2), heartbeat(3));
+        assertThat(inFlight).isEmpty();
+        assertThat(bench.status(Lane.MESSAGE).batched()).isTrue();
+        assertThat(bench.status(Lane.MESSAGE).delivered()).isEqualTo(3);
+    }
+
+    @Test
+    void shouldGrowBatchesToLimitWhenMessageIsLarge() {
+        open();
+
+        bench.send(proposal(1, 4 << 20));
+
+        assertThat(Collections.max(drain())).isEqualTo(Protocol.MAX_BATCH_BYTES);
+        assertAccepted(proposal(1, 4 << 20));
+    }
+
+    @Test
+    void shouldShrinkBatchesWhenLinkIsSlow() {
+        open();
+        bench.send(proposal(1, 1 << 20));
+
+        for (int i = 0; i < 6; i++) {
+            bench.pass(1000);
+            respond(0, true);
+        }
+
+        assertThat(next().body().remaining()).isEqualTo(8 << 10);
+    }
+
+    @Test
+    void shouldCapBatchSizeWhenProxyReturns413() {
+        open();
+        bench.send(proposal(1, 1 << 20));
+
+        while (next().body().remaining() <= 32 << 10) {
+            respond(0, true);
+        }
+        fail(new FrameTooLargeException("413"));
+
+        assertThat(Collections.max(drain())).isEqualTo(32 << 10);
+        assertAccepted(proposal(1, 1 << 20));
+    }
+
+    @Test
+    void shouldRetrySameBytesWhenPostFails() {
+        open();
+        for (int i = 1; i <= 2; i++) {
+            bench.send(heartbeat(i));
+            Batch first = next();
+            fail(RESET);
+            fail(RESET);
+            fail(RESET);
+            assertThat(respond(i, true)).isEqualTo(first);
+        }
+
+        assertThat(events).containsExactly("opened");
+        assertThat(bench.raft.unreachable()).isEmpty();
+    }
+
+    @Test
+    void shouldCloseStreamWhenPostFailsFourTimes() {
+        open();
+        bench.send(heartbeat(1));
+
+        for (int i = 0; i < 4; i++) {
+            fail(RESET);
+        }
+
+        assertThat(events).containsExactly("opened", "lost");
+        assertThat(inFlight).isEmpty();
+        assertThat(bench.status(Lane.MESSAGE).inDoubt()).isOne();
+        assertThat(bench.status(Lane.MESSAGE).batched()).isFalse();
+    }
+
+    @Test
+    void shouldCloseStreamWithoutRetryWhenBatchIsRejected() {
+        open();
+        bench.send(heartbeat(1));
+
+        inFlight.remove().outcome.rejected(RESET);
+        bench.pass(100);
+
+        assertThat(events).containsExactly("opened", "lost");
+        assertThat(inFlight).isEmpty();
+    }
+
+    @Test
+    void shouldSendEmptyBatchesUnderBackpressure() {
+        Message[] messages =
+                LongStream.range(0, 20).mapToObj(i -> proposal(i, 50 << 10)).toArray(Message[]::new);
+        open();
+        bench.send(messages);
+        respond(0, false);
+
+        for (int i = 0; i < 5; i++) {
+            assertThat(respond(0, false).body().remaining()).isZero();
+            int millis = 1;
+            for (; inFlight.isEmpty() && millis < 1_000; millis++) {
+                bench.pass(1);
+            }
+            assertThat(millis).as("backoff").isBetween(8 << Math.min(i, 3), 250);
+        }
+
+        assertThat(bench.status(Lane.MESSAGE).queuedMessages()).isGreaterThan(12);
+        drain();
+        assertAccepted(messages);
+    }
+
+    @Test
+    void shouldDeferLastBatchUnderBackpressure() {
+        open();
+        bench.send(heartbeat(1));
+        sender.finish();
+        bench.send(heartbeat(2));
+
+        respond(0, false);
+        assertThat(respond(1, true).position()).isEqualTo(Position.MIDDLE);
+        assertThat(respond(1, true).position()).isEqualTo(Position.LAST);
+
+        assertThat(events).containsExactly("opened", "lost");
+        assertThat(bench.status(Lane.MESSAGE).inDoubt()).isZero();
+        assertThat(bench.status(Lane.MESSAGE).queuedMessages()).isOne();
+        assertThat(bench.raft.unreachable()).isEmpty();
+    }
+
+    @Test
+    void shouldAbortPostAndNotifyOnceWhenClosed() {
+        open();
+        bench.send(heartbeat(1));
+
+        sender.close(RESET);
+        sender.close(RESET);
+        respond(1, true);
+
+        assertThat(events).containsExactly("opened", "aborted", "lost");
+        assertThat(bench.status(Lane.MESSAGE).inDoubt()).isOne();
+    }
+
+    @Test
+    void shouldFailDialWithoutRetryWhenFirstPostFails() {
+        sender.open();
+
+        fail(RESET);
+
+        assertThat(events).containsExactly("rejected: connection reset");
+        assertThat(inFlight).isEmpty();
+    }
+
+    @Test
+    void shouldIgnoreResponseAfterDialTimeout() {
+        sender.open();
+
+        sender.dialTimedOut(1000);
+        respond(0, true);
+
+        assertThat(events).containsExactly("aborted", "rejected: peer 2 did not accept the stream within 1000 ms");
+        assertThat(bench.status(Lane.MESSAGE).attached()).isFalse();
+    }
+}

@@ -1,0 +1,80 @@
+package dev.rafthttp.internal.peer.receive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.fixture.PeerFixture;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.ScriptedInbound;
+import dev.rafthttp.fixture.ScriptedPoster;
+import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerBench;
+import dev.rafthttp.internal.peer.common.LocalNode.Recipient;
+import dev.rafthttp.internal.peer.common.PeerEnvironment;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests that streams and backlogs deliver only to the node that was attached when they began. */
+class RecipientTest {
+    private final PeerFixture fixture = new PeerFixture();
+    private final PeerEnvironment environment = fixture.environment();
+    private final Peer peer =
+            new Peer(environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, new ScriptedPoster());
+    private final Recipient first = environment.node().recipient();
+    private final RecordingCallback next = new RecordingCallback();
+
+    private void propose(Recipient recipient, long group, long number) {
+        Envelope envelope = new Envelope(PeerBench.ID, group, TestMessages.fromPeer(TestMessages.proposal(number)));
+        var unused = peer.inbox().take(recipient, group == Envelope.NO_GROUP ? Lane.MESSAGE : Lane.MSGAPP, envelope);
+    }
+
+    @Test
+    void shouldCloseStreamThatWasRequestedBeforeNodeWasReplaced() {
+        environment.node().replace(next);
+        peer.nodeReplaced();
+
+        StreamReceiver stream =
+                peer.inbound(StreamType.MESSAGE).accept(first, new ScriptedInbound(), PeerBench.MAX_SILENCE);
+
+        assertThat(stream.isClosed()).isTrue();
+    }
+
+    @Test
+    void shouldRejectMessagesUntilStreamOfDetachedNodeIsClosed() {
+        StreamReceiver stream =
+                peer.inbound(StreamType.MESSAGE).accept(first, new ScriptedInbound(), PeerBench.MAX_SILENCE);
+        environment.node().replace(next);
+
+        stream.receive(PeerBench.frames(TestMessages.heartbeat(1), TestMessages.proposal(2)));
+
+        assertThat(stream.rejected()).isEqualTo(2);
+        assertThat(next.processed()).isEmpty();
+        assertThat(fixture.raft.processed()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {Envelope.NO_GROUP, 7})
+    void shouldNeitherDeliverNorWaitForBacklogOfDetachedNode(long group) {
+        fixture.raft.backpressure().holdWhen(message -> true);
+        propose(first, group, 1);
+        propose(first, group, 2);
+        environment.node().replace(next);
+        peer.nodeReplaced();
+
+        propose(first, group, 3);
+        propose(environment.node().recipient(), group, 4);
+        propose(first, group, 5);
+
+        assertThat(next.processed()).map(TestMessages::label).containsExactly("MsgProp 4");
+        fixture.raft.backpressure().release();
+        fixture.executor.runAll();
+        assertThat(next.processed()).hasSize(1);
+        assertThat(fixture.raft.processed()).map(TestMessages::label).containsExactly("MsgProp 1");
+    }
+}

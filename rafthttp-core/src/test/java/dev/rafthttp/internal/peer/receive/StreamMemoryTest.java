@@ -1,0 +1,68 @@
+package dev.rafthttp.internal.peer.receive;
+
+import static dev.rafthttp.fixture.TestMessages.app;
+import static dev.rafthttp.internal.peer.PeerBench.frames;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.memory.DecoderMemory;
+import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.peer.PeerBench;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.junit.jupiter.api.Test;
+
+/** Tests inbound streams whose messages compete for memory. */
+class StreamMemoryTest {
+    private static final int MIB = 1 << 20;
+
+    private final PeerBench bench = new PeerBench(builder -> builder.queue(4096, 8 * MIB), false);
+    private final MemoryBudget budget = bench.memory();
+    private final DecoderMemory.Reservation otherStream =
+            budget.streams(StreamType.MESSAGE).open(() -> {});
+    private final TestReader reader = new TestReader(bench, StreamType.MESSAGE);
+
+    @Test
+    void shouldPauseInsteadOfClosingWhileAnotherStreamHoldsMemory() {
+        bench.peer.start();
+        otherStream.tryReserve(2 * MIB);
+
+        reader.read(frames(app(1, MIB)));
+        bench.pass(10_000);
+        assertThat(reader.isWaiting()).isTrue();
+        assertThat(reader.closeCause()).isNull();
+
+        otherStream.release();
+        assertThat(bench.processed()).containsExactly("MsgApp 1");
+        assertThat(budget.usedBytes()).isZero();
+    }
+
+    @Test
+    void shouldCloseSlowStreamWhenAnotherStreamNeedsMemory() {
+        bench.peer.start();
+        ByteBuffer frame = frames(app(1, 2 * MIB));
+        reader.read(frame.slice(0, MIB));
+        assertThat(otherStream.tryReserve(2 * MIB)).isFalse();
+
+        for (int i = 0; i < 30 && reader.closeCause() == null; i++) {
+            reader.read(frame.slice(MIB + i * 10_000, 10_000));
+            bench.pass(100);
+        }
+
+        assertThat(reader.closeCause()).isInstanceOf(MemoryLimitException.class);
+        assertThat(otherStream.tryReserve(2 * MIB)).isTrue();
+    }
+
+    @Test
+    void shouldChargeBackpressuredMessageUntilPeerIsClosed() {
+        bench.raft.backpressure().holdWhen(message -> true);
+        reader.read(frames(app(1, MIB)));
+
+        reader.receiver().close(new IOException("connection reset"));
+        assertThat(budget.usedBytes()).isGreaterThan(MIB / 2);
+
+        bench.peer.close();
+        assertThat(budget.usedBytes()).isZero();
+    }
+}
