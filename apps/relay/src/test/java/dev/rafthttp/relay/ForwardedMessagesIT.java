@@ -129,13 +129,13 @@ class ForwardedMessagesIT {
     }
 
     /** Starts a transport that simulates an etcd member. */
-    private JettyRaftTransport member(MemberId id, Map<MemberId, URI> frontends, RecordingCallback inbox) {
+    private JettyRaftTransport member(MemberId id, Map<MemberId, URI> frontends, RecordingCallback nodeQueue) {
         URI target = targets.get(id);
         JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
                 .advertisedUrls(List.of(frontends.get(id)))
                 .peerDialect(Dialect.ETCD)
                 .listen(target.getHost(), target.getPort())
-                .build(inbox);
+                .build(nodeQueue);
         running.add(0, transport);
         frontends.forEach((peer, frontend) -> {
             if (!peer.equals(id)) {

@@ -186,14 +186,14 @@ class RelayRotationIT {
         return processFiles.files().withRenewal(renewal);
     }
 
-    private JettyRaftTransport member(MemberId id, MemberId other, URI peerFrontend, RecordingCallback inbox)
+    private JettyRaftTransport member(MemberId id, MemberId other, URI peerFrontend, RecordingCallback nodeQueue)
             throws IOException {
         JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
                 .peerDialect(Dialect.ETCD)
                 .tls(tls("member-" + id, NEVER))
                 .unreachableTimeout(TIMEOUT)
                 .listen("127.0.0.1", 0)
-                .build(inbox);
+                .build(nodeQueue);
         transport.addPeer(other, List.of(peerFrontend));
         transport.start();
         return transport;

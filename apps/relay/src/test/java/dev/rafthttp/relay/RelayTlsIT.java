@@ -93,14 +93,14 @@ class RelayTlsIT {
     }
 
     private JettyRaftTransport member(
-            MemberId id, URI frontend, MemberId other, URI peerFrontend, RecordingCallback inbox) {
+            MemberId id, URI frontend, MemberId other, URI peerFrontend, RecordingCallback nodeQueue) {
         JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
                 .advertisedUrls(List.of(frontend))
                 .peerDialect(Dialect.ETCD)
                 .tls(ca.mutual(directory, "member-" + id, "127.0.0.1"))
                 .unreachableTimeout(Duration.ofSeconds(10))
                 .listen("127.0.0.1", 0)
-                .build(inbox);
+                .build(nodeQueue);
         transport.addPeer(other, List.of(peerFrontend));
         transport.start();
         return transport;

@@ -172,12 +172,12 @@ class UplinkEncodingIT {
         return opened;
     }
 
-    private JettyRaftTransport member(MemberId id, MemberId other, URI peerFrontend, RecordingCallback inbox) {
+    private JettyRaftTransport member(MemberId id, MemberId other, URI peerFrontend, RecordingCallback nodeQueue) {
         JettyRaftTransport transport = closeLater(JettyRaftTransport.builder(id, Relays.CLUSTER)
                 .peerDialect(Dialect.ETCD)
                 .unreachableTimeout(TIMEOUT)
                 .listen("127.0.0.1", 0)
-                .build(inbox));
+                .build(nodeQueue));
         transport.addPeer(other, List.of(peerFrontend));
         transport.start();
         return transport;

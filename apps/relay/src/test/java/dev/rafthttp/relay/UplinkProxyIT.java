@@ -83,12 +83,12 @@ class UplinkProxyIT {
         return member.status().peers().get(0).lanes().get(Lane.MESSAGE).attached();
     }
 
-    private JettyRaftTransport member(MemberId id, MemberId other, URI peerFrontend, RecordingCallback inbox) {
+    private JettyRaftTransport member(MemberId id, MemberId other, URI peerFrontend, RecordingCallback nodeQueue) {
         JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
                 .peerDialect(Dialect.ETCD)
                 .unreachableTimeout(TIMEOUT)
                 .listen("127.0.0.1", 0)
-                .build(inbox);
+                .build(nodeQueue);
         running.add(0, transport);
         transport.addPeer(other, List.of(peerFrontend));
         transport.start();

@@ -198,14 +198,14 @@ final class NodeStatus implements AdminApi.Subject {
     }
 
     private Node node() {
-        Attachment.Status inbox = attachment.status();
+        Attachment.Status nodeQueue = attachment.status();
         return new Node(
                 attachment.isAttached(),
-                inbox.waiting(),
-                inbox.backpressured(),
-                inbox.taken(),
-                inbox.inDoubt(),
-                inbox.discarded(),
+                nodeQueue.waiting(),
+                nodeQueue.backpressured(),
+                nodeQueue.taken(),
+                nodeQueue.inDoubt(),
+                nodeQueue.discarded(),
                 events.unsent(),
                 attachment.merged());
     }

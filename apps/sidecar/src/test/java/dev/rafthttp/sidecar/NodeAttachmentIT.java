@@ -114,7 +114,7 @@ class NodeAttachmentIT extends SidecarPair {
     }
 
     /**
-     * The backlog fills the inbox, the receiver's transport and the socket buffers. For ungrouped messages, it also
+     * The backlog fills the node's queue, the receiver's transport and the socket buffers. For ungrouped messages, it also
      * fills the sender's queue.
      */
     @ParameterizedTest

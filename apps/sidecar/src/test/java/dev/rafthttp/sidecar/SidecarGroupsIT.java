@@ -151,7 +151,7 @@ class SidecarGroupsIT extends SidecarPair {
                 .setContext(ByteString.copyFrom(new byte[1 << 20]))
                 .build();
         long sent = 0;
-        // Node b is not reading, so these messages eventually exceed the inbox limit for the group.
+        // Node b is not reading, so these messages eventually exceed the queue limit for the group.
         while (!firstPeerOf(nodeB).toString().contains("backlog_full")) {
             // Send one at a time: both sidecars share this JVM's memory budget, so a could otherwise drop one too.
             sendAll(inGroup(7, large));

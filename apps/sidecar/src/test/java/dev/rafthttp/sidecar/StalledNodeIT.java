@@ -30,7 +30,7 @@ class StalledNodeIT extends SidecarPair {
     private static final int PEERS = 32;
     private static final int POSTS = 300;
 
-    /** The inbox's message limit per peer and lane. */
+    /** The nodeQueue's message limit per peer and lane. */
     private static final int CAPACITY = 4096;
 
     private static MemberId peer(int number) {
@@ -120,7 +120,8 @@ class StalledNodeIT extends SidecarPair {
     /** Opens a stream and sends the same frame repeatedly, so that the sidecar has to pause the stream. */
     private Socket flood(int from, Lane lane, byte[] frame) throws IOException {
         ByteArrayOutputStream frames = new ByteArrayOutputStream();
-        // Send one message more than the inbox can hold. Use a single write, because the stream may time out if the
+        // Send one message more than the node's queue can hold. Use a single write, because the stream may time out if
+        // the
         // sender pauses between writes.
         for (int i = 0; i <= CAPACITY; i++) {
             frames.writeBytes(frame);
@@ -134,7 +135,7 @@ class StalledNodeIT extends SidecarPair {
     }
 
     @Test
-    void shouldNotDelayVoteWhenAnotherPeerFloodsInbox() throws Exception {
+    void shouldNotDelayVoteWhenAnotherPeerFloodsNodeQueue() throws Exception {
         TestNode reader = startWithStalledNode();
         flood(0, Lane.MESSAGE, frame(message(1, MessageType.MsgReadIndex)));
         awaitCount("backpressured", 1);

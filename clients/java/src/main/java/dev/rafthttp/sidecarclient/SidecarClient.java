@@ -58,8 +58,8 @@ public final class SidecarClient implements AutoCloseable {
     private final Hello identity;
     private final ThreadPoolExecutor threads;
     private final ThreadPoolExecutor reportThread;
-    private final Session.Context context;
-    private final PeerTable peers;
+    private final ClientSession.Context context;
+    private final MemberTable peers;
     private final Snapshots snapshots;
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
@@ -70,9 +70,9 @@ public final class SidecarClient implements AutoCloseable {
     private volatile boolean isStopped;
 
     /** The most recent session, which may still be connecting. */
-    private @Nullable Session latest;
+    private @Nullable ClientSession latest;
 
-    private volatile @Nullable Session connected;
+    private volatile @Nullable ClientSession connected;
 
     private SidecarClient(Builder builder) {
         Endpoint endpoint = new Endpoint(builder.address, builder.token, builder.tls);
@@ -93,7 +93,7 @@ public final class SidecarClient implements AutoCloseable {
                 .setCluster(builder.cluster.value())
                 .setMerge(builder.merges)
                 .build();
-        context = new Session.Context(
+        context = new ClientSession.Context(
                 endpoint,
                 builder.member,
                 builder.callback,
@@ -102,7 +102,7 @@ public final class SidecarClient implements AutoCloseable {
                 threads,
                 new ScheduledThreadPoolExecutor(1, factory),
                 builder.clock);
-        peers = new PeerTable(reports);
+        peers = new MemberTable(reports);
         snapshots = new Snapshots(context, builder.snapshotHandler);
     }
 
@@ -140,7 +140,7 @@ public final class SidecarClient implements AutoCloseable {
     private void keepSession() {
         Duration backoff = MIN_BACKOFF;
         String lastProblem = "";
-        for (Session session = nextSession(); session != null; session = nextSession()) {
+        for (ClientSession session = nextSession(); session != null; session = nextSession()) {
             long start = System.nanoTime();
             boolean hasConnected = run(session);
             Exception cause = session.endCause();
@@ -168,15 +168,15 @@ public final class SidecarClient implements AutoCloseable {
         }
     }
 
-    private @Nullable Session nextSession() {
+    private @Nullable ClientSession nextSession() {
         synchronized (lock) {
-            latest = isStopped ? null : new Session(context);
+            latest = isStopped ? null : new ClientSession(context);
             return latest;
         }
     }
 
     /** Runs a session to its end, and returns whether the sidecar accepted it. */
-    private boolean run(Session session) {
+    private boolean run(ClientSession session) {
         Hello.Builder hello = identity.toBuilder();
         peers.attach(session).ifPresent(hello::setMembership);
         session.run(() -> session.open(hello.build()));
@@ -192,7 +192,7 @@ public final class SidecarClient implements AutoCloseable {
         return true;
     }
 
-    private void setConnected(@Nullable Session session) {
+    private void setConnected(@Nullable ClientSession session) {
         synchronized (lock) {
             connected = session;
             lock.notifyAll();
@@ -224,7 +224,7 @@ public final class SidecarClient implements AutoCloseable {
      * <p>A MsgSnap may have any size, and its result is reported once through {@link RaftCallback#reportSnapshot}.
      */
     public void send(Envelope envelope) {
-        Session session = connected;
+        ClientSession session = connected;
         if (envelope.message().getType() == MessageType.MsgSnap) {
             snapshots.sendInline(session, envelope);
         } else if (isStopped) {
@@ -273,21 +273,21 @@ public final class SidecarClient implements AutoCloseable {
      *     It fails with {@link IllegalArgumentException} while the membership has an invalid entry (the other entries
      *     still apply), and with {@link IllegalStateException} if the client stops first
      */
-    public CompletableFuture<Void> setPeers(Collection<Peer> members, Collection<MemberId> removed) {
+    public CompletableFuture<Void> setPeers(Collection<ClusterMember> members, Collection<MemberId> removed) {
         return peers.replace(Stream.concat(
-                        members.stream().map(PeerTable::entry),
-                        removed.stream().map(id -> PeerTable.entry(id, STATUS_REMOVED)))
+                        members.stream().map(MemberTable::entry),
+                        removed.stream().map(id -> MemberTable.entry(id, STATUS_REMOVED)))
                 .toList());
     }
 
     /** Adds or updates one member, for example to promote a learner. Otherwise behaves like {@link #setPeers}. */
-    public CompletableFuture<Void> addPeer(Peer peer) {
-        return peers.update(List.of(PeerTable.entry(peer)));
+    public CompletableFuture<Void> addPeer(ClusterMember peer) {
+        return peers.update(List.of(MemberTable.entry(peer)));
     }
 
     /** Stops treating a member as a peer, but allows it to return. Otherwise behaves like {@link #setPeers}. */
     public CompletableFuture<Void> forgetPeer(MemberId id) {
-        return peers.update(List.of(PeerTable.entry(id, STATUS_FORGOTTEN)));
+        return peers.update(List.of(MemberTable.entry(id, STATUS_FORGOTTEN)));
     }
 
     /**
@@ -295,7 +295,7 @@ public final class SidecarClient implements AutoCloseable {
      * Otherwise behaves like {@link #setPeers}.
      */
     public CompletableFuture<Void> removePeer(MemberId id) {
-        return peers.update(List.of(PeerTable.entry(id, STATUS_REMOVED)));
+        return peers.update(List.of(MemberTable.entry(id, STATUS_REMOVED)));
     }
 
     /** Returns whether the client has a session. */
@@ -314,7 +314,7 @@ public final class SidecarClient implements AutoCloseable {
      * limit may be lower.
      */
     public OptionalLong maxMessageBytes() {
-        Session session = connected;
+        ClientSession session = connected;
         return session == null || session.hasEnded()
                 ? OptionalLong.empty()
                 : OptionalLong.of(session.maxMessageBytes());
@@ -339,7 +339,7 @@ public final class SidecarClient implements AutoCloseable {
     }
 
     private void stop(@Nullable RaftTransportException failure) {
-        Session session;
+        ClientSession session;
         synchronized (lock) {
             if (isStopped) {
                 return;
@@ -363,7 +363,7 @@ public final class SidecarClient implements AutoCloseable {
         if (failure instanceof RemovedMemberException removed) {
             context.reports().execute(() -> context.callback().reportRemoved(removed));
         }
-        context.reports().execute(() -> Session.complete(stopped, failure));
+        context.reports().execute(() -> ClientSession.complete(stopped, failure));
         context.timer().shutdownNow();
         threads.shutdown();
         reportThread.shutdown();

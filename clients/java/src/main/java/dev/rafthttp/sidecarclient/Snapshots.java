@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends and fetches snapshots. Thread-safe.
  *
- * <p>A transfer is an {@linkplain Session#newOperation operation} with its own connection and threads. Whatever
+ * <p>A transfer is an {@linkplain ClientSession#newOperation operation} with its own connection and threads. Whatever
  * completes the operation (the result, a failure, a cancellation or the end of the session) closes the connection, and
  * thereby releases the threads.
  */
@@ -63,25 +63,26 @@ final class Snapshots {
     private final RateLimitedLogger sendLog = new RateLimitedLogger(SidecarClient.class);
     private final RateLimitedLogger fetchLog = new RateLimitedLogger(SidecarClient.class);
     private final Semaphore fetches = new Semaphore(MAX_FETCHES);
-    private final Session.Context context;
+    private final ClientSession.Context context;
     private final @Nullable SnapshotHandler handler;
 
     /** For each member, a future per unfinished transfer, oldest first. It completes when the transfer may start. */
     private final Map<MemberId, Set<CompletableFuture<Void>>> turns = new HashMap<>();
 
-    Snapshots(Session.Context context, @Nullable SnapshotHandler handler) {
+    Snapshots(ClientSession.Context context, @Nullable SnapshotHandler handler) {
         this.context = context;
         this.handler = handler;
     }
 
     /** Sends a MsgSnap that contains its data. */
-    void sendInline(@Nullable Session session, Envelope snapshot) {
+    void sendInline(@Nullable ClientSession session, Envelope snapshot) {
         ByteString data = snapshot.message().getSnapshot().getData();
         var unused = send(session, snapshot, SnapshotSource.of(data), true);
     }
 
     /** @param session the current session, or null to fail the snapshot */
-    CompletableFuture<Void> send(@Nullable Session session, Envelope snapshot, SnapshotSource data, boolean inline) {
+    CompletableFuture<Void> send(
+            @Nullable ClientSession session, Envelope snapshot, SnapshotSource data, boolean inline) {
         long size = data.size();
         Connection connection = new Connection(context.endpoint());
         CompletableFuture<Void> transfer = session == null
@@ -101,16 +102,16 @@ final class Snapshots {
                         Reports.LOG.warn("failed to close the data of a snapshot for member {}", snapshot.peer(), e);
                     }
                     report(snapshot, failure);
-                    context.reports().execute(() -> Session.complete(result, failure));
+                    context.reports().execute(() -> ClientSession.complete(result, failure));
                 },
                 context.threads());
         if (session != null) {
             // Otherwise, the snapshot could overtake the membership that adds its recipient.
             CompletableFuture<?> membership = session.lastMembershipResult();
-            Session.Task exchange = () -> {
+            ClientSession.Task exchange = () -> {
                 SendSnapshot.Builder request = SendSnapshot.newBuilder()
                         .setSession(session.welcome().getSession())
-                        .setMessage(Session.encode(inline ? withData(snapshot, ByteString.EMPTY) : snapshot))
+                        .setMessage(ClientSession.encode(inline ? withData(snapshot, ByteString.EMPTY) : snapshot))
                         .setInline(inline)
                         .setReportProgress(true);
                 if (size >= 0) {
@@ -132,7 +133,7 @@ final class Snapshots {
                     response = session.read(connection, RESULT);
                 }
                 String error = response.getResult().getError();
-                Session.complete(transfer, error.isEmpty() ? null : new IOException(error));
+                ClientSession.complete(transfer, error.isEmpty() ? null : new IOException(error));
             };
             unused = turn.thenRun(() -> start(session, transfer, exchange));
         }
@@ -171,8 +172,8 @@ final class Snapshots {
     }
 
     /** Fetches an offered snapshot in the background, and passes it to Raft. */
-    void fetch(Session session, SnapshotOffer offer) throws IOException {
-        MemberId sender = Session.sender(offer.getMessage());
+    void fetch(ClientSession session, SnapshotOffer offer) throws IOException {
+        MemberId sender = ClientSession.sender(offer.getMessage());
         if (!fetches.tryAcquire()) {
             fetchLog.warn("ignored a snapshot from member {}: {} are being received", sender, MAX_FETCHES);
             return;
@@ -192,7 +193,7 @@ final class Snapshots {
                     .setFetchSnapshot(FetchSnapshot.newBuilder()
                             .setSession(session.welcome().getSession())
                             .setId(offer.getId())));
-            Chunks data = new Chunks(session, connection, Session.atMost(offer.getSize(), Long.MAX_VALUE));
+            Chunks data = new Chunks(session, connection, ClientSession.atMost(offer.getSize(), Long.MAX_VALUE));
             Exception rejection = null;
             try {
                 session.await(receive(session, offer, data));
@@ -209,13 +210,13 @@ final class Snapshots {
                     connection.discardInput();
                 }
             } finally {
-                Session.complete(transfer, rejection);
+                ClientSession.complete(transfer, rejection);
             }
         });
     }
 
-    private CompletionStage<Void> receive(Session session, SnapshotOffer offer, Chunks data) throws Exception {
-        Envelope snapshot = Session.decode(offer.getMessage());
+    private CompletionStage<Void> receive(ClientSession session, SnapshotOffer offer, Chunks data) throws Exception {
+        Envelope snapshot = ClientSession.decode(offer.getMessage());
         Envelope received;
         if (handler != null && !offer.getInline()) {
             received = handler.receive(snapshot, data, data.size);
@@ -249,7 +250,7 @@ final class Snapshots {
         return new Envelope(snapshot.peer(), snapshot.group(), message.build());
     }
 
-    private void start(Session session, CompletableFuture<Void> transfer, Session.Task task) {
+    private void start(ClientSession session, CompletableFuture<Void> transfer, ClientSession.Task task) {
         if (transfer.isDone()) {
             return;
         }
@@ -265,7 +266,7 @@ final class Snapshots {
 
     /** The data of a fetched snapshot. Only the sidecar's End frame after the offered size ends the stream. */
     private static final class Chunks extends Connection.BulkInputStream {
-        private final Session session;
+        private final ClientSession session;
         private final Connection connection;
         private final long size;
         private long received;
@@ -275,7 +276,7 @@ final class Snapshots {
         /** Repeated by later reads, in case a handler ignores it. */
         private @Nullable IOException failure;
 
-        Chunks(Session session, Connection connection, long size) {
+        Chunks(ClientSession session, Connection connection, long size) {
             this.session = session;
             this.connection = connection;
             this.size = size;

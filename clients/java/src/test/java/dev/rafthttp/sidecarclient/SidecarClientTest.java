@@ -105,9 +105,10 @@ class SidecarClientTest {
 
     @Test
     void shouldRepeatUnansweredMembershipInNextHello() throws Exception {
-        CompletableFuture<Void> set = client.setPeers(List.of(Peer.voter(PEER, URLS)), List.of(new MemberId(0xc)));
+        CompletableFuture<Void> set =
+                client.setPeers(List.of(ClusterMember.voter(PEER, URLS)), List.of(new MemberId(0xc)));
         Wire first = connect();
-        CompletableFuture<Void> changed = client.addPeer(Peer.learner(PEER, URLS));
+        CompletableFuture<Void> changed = client.addPeer(ClusterMember.learner(PEER, URLS));
         assertThat(first.read().hasMembership()).isTrue();
         first.write(ToNode.newBuilder().setMembershipResult(Result.getDefaultInstance()));
         assertThat(set).succeedsWithin(TIMEOUT);
@@ -191,7 +192,7 @@ class SidecarClientTest {
                 .build();
         Wire sidecar = connect();
 
-        sidecar.write(ToNode.newBuilder().setMessage(Session.encode(new Envelope(PEER, 7, message(MsgApp, 1)))));
+        sidecar.write(ToNode.newBuilder().setMessage(ClientSession.encode(new Envelope(PEER, 7, message(MsgApp, 1)))));
         sidecar.write(ToNode.newBuilder()
                 .setLoss(dev.rafthttp.session.Loss.newBuilder()
                         .setMember(PEER.value())
@@ -332,7 +333,7 @@ class SidecarClientTest {
     @Test
     void shouldStartSnapshotOnlyAfterMembershipResult() throws Exception {
         Wire sidecar = connect();
-        CompletableFuture<Void> added = client.addPeer(Peer.voter(PEER, URLS));
+        CompletableFuture<Void> added = client.addPeer(ClusterMember.voter(PEER, URLS));
         client.send(message(MsgSnap, 1));
         assertThat(sidecar.read().hasMembership()).isTrue();
 
@@ -367,7 +368,7 @@ class SidecarClientTest {
                 waitsForNode
                         ? ToNode.newBuilder().setWaiting(Waiting.getDefaultInstance())
                         : ToNode.newBuilder().setResult(Result.getDefaultInstance()));
-        assertThat(Session.decode(new Wire().first.getSendSnapshot().getMessage()))
+        assertThat(ClientSession.decode(new Wire().first.getSendSnapshot().getMessage()))
                 .isEqualTo(Envelope.of(message(MsgSnap, 32)));
     }
 
@@ -572,7 +573,7 @@ class SidecarClientTest {
         }
 
         void deliver(Message message) throws IOException {
-            write(ToNode.newBuilder().setMessage(Session.encode(Envelope.of(message))));
+            write(ToNode.newBuilder().setMessage(ClientSession.encode(Envelope.of(message))));
         }
 
         /** Returns the next frame other than a ping. */
@@ -582,7 +583,7 @@ class SidecarClientTest {
         }
 
         Message readMessage() throws IOException {
-            return Session.decode(read().getMessage()).message();
+            return ClientSession.decode(read().getMessage()).message();
         }
     }
 }

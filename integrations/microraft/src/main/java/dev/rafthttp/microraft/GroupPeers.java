@@ -1,7 +1,7 @@
 package dev.rafthttp.microraft;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.sidecarclient.Peer;
+import dev.rafthttp.sidecarclient.ClusterMember;
 import io.microraft.RaftEndpoint;
 import io.microraft.report.RaftNodeReport;
 import java.net.URI;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupPeers {
     private final MemberEndpoint local;
-    private final Map<MemberId, Peer> added = new HashMap<>();
+    private final Map<MemberId, ClusterMember> added = new HashMap<>();
     private final Set<MemberId> notified = new HashSet<>();
     private final Set<MemberId> removed = ConcurrentHashMap.newKeySet();
     private Set<RaftEndpoint> members = Set.of();
@@ -47,14 +47,15 @@ final class GroupPeers {
     }
 
     private void put(MemberEndpoint member, boolean isLearner, ManagedLink link) {
-        Peer known = added.get(member.id());
+        ClusterMember known = added.get(member.id());
         List<URI> urls = known == null ? member.urls() : known.urls();
         // The log never records a move. Its URLs would cut this member off from a leader that has moved since.
         if (known == null && member.equals(leader) && link.isRemoteElsewhere(member)) {
             return;
         }
         if (!urls.isEmpty() && !removed.contains(member.id())) {
-            Peer peer = isLearner ? Peer.learner(member.id(), urls) : Peer.voter(member.id(), urls);
+            ClusterMember peer =
+                    isLearner ? ClusterMember.learner(member.id(), urls) : ClusterMember.voter(member.id(), urls);
             if (!peer.equals(added.put(member.id(), peer))) {
                 link.addPeer(peer);
             }

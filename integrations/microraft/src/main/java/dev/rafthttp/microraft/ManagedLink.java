@@ -4,7 +4,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.sidecarclient.Peer;
+import dev.rafthttp.sidecarclient.ClusterMember;
 import java.util.concurrent.CompletionStage;
 
 /** A link with groups, snapshot uploads and peers, on the library or a sidecar. No method blocks. */
@@ -20,7 +20,7 @@ interface ManagedLink extends PeerLink {
     CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data);
 
     /** Adds a member, which may be the local one, or changes whether it is a learner. */
-    void addPeer(Peer peer);
+    void addPeer(ClusterMember peer);
 
     /** Returns whether a member was accepted as a remote at other URLs, and {@link #addPeer} would replace those. */
     boolean isRemoteElsewhere(MemberEndpoint member);

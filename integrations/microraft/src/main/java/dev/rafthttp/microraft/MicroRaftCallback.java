@@ -27,7 +27,7 @@ public final class MicroRaftCallback implements RaftCallback {
 
     private final MemberId member;
     private final RaftpbMapping mapping;
-    private final Rejections rejections;
+    private final LogBacktracking rejections;
     private final Consumer<RemovedMemberException> removed;
     private final Predicate<MemberId> isRemoved;
     private final AtomicBoolean isWatching = new AtomicBoolean();
@@ -52,7 +52,7 @@ public final class MicroRaftCallback implements RaftCallback {
         this.isRemoved = isRemoved;
         this.member = member;
         this.mapping = mapping;
-        this.rejections = new Rejections(mapping);
+        this.rejections = new LogBacktracking(mapping);
         this.removed = removed;
     }
 

@@ -8,7 +8,7 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.sidecarclient.Peer;
+import dev.rafthttp.sidecarclient.ClusterMember;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.microraft.RaftNode;
@@ -116,7 +116,7 @@ public final class MicroRaftGroups implements AutoCloseable {
      */
     public void addPeer(MemberEndpoint member) {
         LinkOptions.requireUrl(member);
-        link.addPeer(Peer.voter(member.id(), member.urls()));
+        link.addPeer(ClusterMember.voter(member.id(), member.urls()));
     }
 
     /** Disconnects from a member that no longer hosts replicas of the local groups, without blocking. */

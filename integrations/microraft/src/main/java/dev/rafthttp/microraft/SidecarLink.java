@@ -6,7 +6,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.sidecarclient.Peer;
+import dev.rafthttp.sidecarclient.ClusterMember;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.sidecarclient.SidecarListener;
 import dev.rafthttp.sidecarclient.WrongSidecarException;
@@ -61,7 +61,7 @@ final class SidecarLink implements ManagedLink {
     }
 
     @Override
-    public void addPeer(Peer peer) {
+    public void addPeer(ClusterMember peer) {
         client.addPeer(peer);
     }
 

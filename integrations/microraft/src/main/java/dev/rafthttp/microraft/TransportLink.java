@@ -3,7 +3,7 @@ package dev.rafthttp.microraft;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotSource;
-import dev.rafthttp.sidecarclient.Peer;
+import dev.rafthttp.sidecarclient.ClusterMember;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.util.Collections;
 import java.util.concurrent.CompletionStage;
@@ -34,7 +34,7 @@ record TransportLink(MemberId local, JettyRaftTransport transport, ChunkReceiver
     }
 
     @Override
-    public void addPeer(Peer peer) {
+    public void addPeer(ClusterMember peer) {
         if (!peer.id().equals(local)) {
             transport.addPeer(peer.id(), peer.urls());
         }

@@ -107,7 +107,7 @@ class MicroRaftCallbackTest {
 
         process(message.toBuilder().setIndex(1).build());
 
-        assertThat(calls).hasSize(Rejections.MAX_SKIPPED_ENTRIES + 1);
+        assertThat(calls).hasSize(LogBacktracking.MAX_SKIPPED_ENTRIES + 1);
     }
 
     @Test

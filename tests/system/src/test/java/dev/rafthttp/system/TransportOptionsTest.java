@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.cli.options.Commands;
-import dev.rafthttp.cli.options.Listeners;
+import dev.rafthttp.cli.options.ListenAddresses;
 import dev.rafthttp.cli.sidecar.SidecarArguments;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
@@ -53,7 +53,7 @@ class TransportOptionsTest {
 
         @Override
         public Integer call() {
-            options = arguments.options(new Listeners());
+            options = arguments.options(new ListenAddresses());
             return 0;
         }
     }

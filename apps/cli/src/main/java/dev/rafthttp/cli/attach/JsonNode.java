@@ -143,7 +143,8 @@ final class JsonNode {
             socket.write(FromNode.newBuilder().setHello(hello));
             start(() -> ping(socket));
             ToNode frame = socket.read(ToNode.parser());
-            Snapshots snapshots = new Snapshots(dialer, frame.getWelcome().getSession());
+            InlineSnapshots snapshots =
+                    new InlineSnapshots(dialer, frame.getWelcome().getSession());
             while (true) {
                 readDeadline = OptionalLong.empty();
                 onFrame(frame, snapshots);
@@ -172,7 +173,7 @@ final class JsonNode {
         }
     }
 
-    private void onFrame(ToNode frame, Snapshots snapshots) throws IOException {
+    private void onFrame(ToNode frame, InlineSnapshots snapshots) throws IOException {
         switch (frame.getFrameCase()) {
             case MESSAGE ->
                 print(
@@ -202,7 +203,7 @@ final class JsonNode {
         }
     }
 
-    private void fetch(SnapshotOffer offer, Snapshots snapshots) {
+    private void fetch(SnapshotOffer offer, InlineSnapshots snapshots) {
         try {
             snapshots.fetch(offer, message -> print("snapshot", offer.getMessage(), message));
         } catch (IOException e) {
@@ -211,7 +212,7 @@ final class JsonNode {
         }
     }
 
-    private void sendAll(InputStream in, SessionSocket socket, Snapshots snapshots, boolean keepOpen)
+    private void sendAll(InputStream in, SessionSocket socket, InlineSnapshots snapshots, boolean keepOpen)
             throws IOException, InterruptedException {
         // ISO 8859-1 preserves the bytes, so that the JSON parser can reject invalid UTF-8.
         BufferedReader lines = new BufferedReader(new InputStreamReader(in, StandardCharsets.ISO_8859_1));
@@ -243,7 +244,7 @@ final class JsonNode {
     }
 
     /** Sends one line, and waits for its result if it has one. Returns false if the connection has failed. */
-    private boolean send(long number, String line, SessionSocket socket, Snapshots snapshots)
+    private boolean send(long number, String line, SessionSocket socket, InlineSnapshots snapshots)
             throws InterruptedException {
         JsonObject json = parse(line);
         FromNode.Builder frame = FromNode.newBuilder();

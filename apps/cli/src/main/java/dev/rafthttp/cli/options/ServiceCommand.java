@@ -26,11 +26,11 @@ public abstract class ServiceCommand implements Callable<Integer> {
      * @param listeners collects the service's listen URLs
      * @throws OptionException if the options are invalid
      */
-    protected abstract Service create(Listeners listeners);
+    protected abstract Service create(ListenAddresses listeners);
 
     @Override
     public final Integer call() throws InterruptedException {
-        Listeners listeners = new Listeners();
+        ListenAddresses listeners = new ListenAddresses();
         Service service = create(listeners);
         Shutdown.setGracePeriod(service.grace());
         try (service) {

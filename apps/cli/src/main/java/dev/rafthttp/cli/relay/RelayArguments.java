@@ -15,7 +15,7 @@ import dev.rafthttp.cli.options.ApiOptions;
 import dev.rafthttp.cli.options.ClusterOptions;
 import dev.rafthttp.cli.options.Converters;
 import dev.rafthttp.cli.options.ExperimentOptions;
-import dev.rafthttp.cli.options.Listeners;
+import dev.rafthttp.cli.options.ListenAddresses;
 import dev.rafthttp.cli.options.NamedUrls;
 import dev.rafthttp.cli.options.OptionException;
 import dev.rafthttp.cli.options.PeerTlsOptions;
@@ -185,7 +185,7 @@ final class RelayArguments {
      * @param listeners collects the relay's listen URLs
      * @throws OptionException if the options are invalid
      */
-    Plan plan(Listeners listeners) {
+    Plan plan(ListenAddresses listeners) {
         checkMode();
         if (cluster.initialCluster.isEmpty()) {
             checkLookup();
@@ -332,7 +332,7 @@ final class RelayArguments {
                         "target port for " + advertised + " is outside the range 1 to " + DiscoveryOptions.MAX_PORT));
     }
 
-    private void checkAddresses(Listeners listeners, URI apiUrl) {
+    private void checkAddresses(ListenAddresses listeners, URI apiUrl) {
         listeners.add(ApiOptions.LISTEN_NODE, apiUrl);
         if (routes.listenUplink != null) {
             listeners.add(LISTEN_UPLINK, routes.listenUplink);

@@ -3,7 +3,7 @@ package dev.rafthttp.cli.relay;
 import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
-import dev.rafthttp.cli.options.Listeners;
+import dev.rafthttp.cli.options.ListenAddresses;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.ServiceCommand;
 import dev.rafthttp.relay.Identity;
@@ -44,7 +44,7 @@ public final class RelayCommand extends ServiceCommand {
     }
 
     @Override
-    protected Service create(Listeners listeners) {
+    protected Service create(ListenAddresses listeners) {
         RelayArguments.Plan plan = arguments.plan(listeners);
         log.apply();
         Function<Identity, Relay> relay = plan.options().andThen(Relay::new);

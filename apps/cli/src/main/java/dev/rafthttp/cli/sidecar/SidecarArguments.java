@@ -15,7 +15,7 @@ import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.cli.options.ApiOptions;
 import dev.rafthttp.cli.options.Converters;
 import dev.rafthttp.cli.options.ExperimentOptions;
-import dev.rafthttp.cli.options.Listeners;
+import dev.rafthttp.cli.options.ListenAddresses;
 import dev.rafthttp.cli.options.MemberOptions;
 import dev.rafthttp.cli.options.NamedUrls;
 import dev.rafthttp.cli.options.OptionException;
@@ -136,7 +136,7 @@ public final class SidecarArguments {
      * @param listeners collects the sidecar's listen URLs
      * @throws OptionException if the arguments are invalid
      */
-    public SidecarOptions options(Listeners listeners) {
+    public SidecarOptions options(ListenAddresses listeners) {
         SidecarOptions.Cluster cluster = hasIds() ? clusterByIds() : clusterByNames();
         TransportOptions.set(SERVER_VERSION, member.version, TransportOptions.scratchBuilder()::serverVersion);
         ApiSettings api = node.settings();

@@ -3,7 +3,7 @@ package dev.rafthttp.cli.sidecar;
 import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
-import dev.rafthttp.cli.options.Listeners;
+import dev.rafthttp.cli.options.ListenAddresses;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.ServiceCommand;
 import dev.rafthttp.sidecar.Sidecar;
@@ -39,7 +39,7 @@ public final class SidecarCommand extends ServiceCommand {
     }
 
     @Override
-    protected Service create(Listeners listeners) {
+    protected Service create(ListenAddresses listeners) {
         SidecarOptions options = arguments.options(listeners);
         log.apply();
         return new Sidecar(options);

@@ -7,7 +7,7 @@ import dev.rafthttp.cli.status.Status.Election;
 import dev.rafthttp.cli.status.Status.Follower;
 import dev.rafthttp.cli.status.Status.Lane;
 import dev.rafthttp.cli.status.Status.Quorum;
-import dev.rafthttp.cli.tap.MemberNames;
+import dev.rafthttp.cli.tap.ReportedNames;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
 final class StatusReport {
     private final Status status;
     private final Status.Raft raft;
-    private final MemberNames names;
+    private final ReportedNames names;
 
     /** @param json the response to {@code GET /v1/status} */
     StatusReport(JsonObject json) {
         status = new Gson().fromJson(json, Status.class);
         raft = status.raft();
-        names = MemberNames.of(json);
+        names = ReportedNames.of(json);
     }
 
     String text() {

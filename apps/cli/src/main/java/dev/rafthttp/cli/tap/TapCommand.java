@@ -96,7 +96,7 @@ public final class TapCommand implements Callable<Integer> {
                     text -> Converters.parse(text, RoutedMessage::parseGroup, "a decimal number below 2^64"));
         }
         try (TapClient client = source.connect(json || output != null)) {
-            MemberNames names = MemberNames.of(client.status());
+            ReportedNames names = ReportedNames.of(client.status());
             client.filter("from", id(FROM, from, names));
             client.filter("to", id(TO, to, names));
             client.filter("group", group);
@@ -108,7 +108,7 @@ public final class TapCommand implements Callable<Integer> {
     }
 
     /** Resolves a member name or ID. A name such as {@code a} is also a valid ID, and may therefore be ambiguous. */
-    private static @Nullable String id(String option, @Nullable String member, MemberNames names) {
+    private static @Nullable String id(String option, @Nullable String member, ReportedNames names) {
         if (member == null) {
             return null;
         }
@@ -134,9 +134,9 @@ public final class TapCommand implements Callable<Integer> {
         }
     }
 
-    private void print(InputStream lines, MemberNames initial, TapClient client)
+    private void print(InputStream lines, ReportedNames initial, TapClient client)
             throws IOException, InterruptedException {
-        MemberNames names = initial;
+        ReportedNames names = initial;
         long refreshed = System.nanoTime();
         BufferedReader reader = new BufferedReader(new InputStreamReader(lines, StandardCharsets.UTF_8));
         for (String line = reader.readLine(); line != null; line = reader.readLine()) {
@@ -153,9 +153,9 @@ public final class TapCommand implements Callable<Integer> {
         }
     }
 
-    private static MemberNames refresh(MemberNames known, TapClient client) throws InterruptedException {
+    private static ReportedNames refresh(ReportedNames known, TapClient client) throws InterruptedException {
         try {
-            return MemberNames.of(client.status());
+            return ReportedNames.of(client.status());
         } catch (CannotRunException e) {
             // The server or this command is stopping. Print the remaining lines; the end of the stream reports it.
             return known;

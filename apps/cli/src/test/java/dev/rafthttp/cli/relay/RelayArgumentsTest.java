@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Storage;
-import dev.rafthttp.cli.options.Listeners;
+import dev.rafthttp.cli.options.ListenAddresses;
 import dev.rafthttp.cli.options.Probe;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.relay.RelayOptions;
@@ -36,7 +36,7 @@ class RelayArgumentsTest {
 
         @Override
         protected RelayArguments.Plan evaluate() {
-            return arguments.plan(new Listeners());
+            return arguments.plan(new ListenAddresses());
         }
     }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Storage;
-import dev.rafthttp.cli.options.Listeners;
+import dev.rafthttp.cli.options.ListenAddresses;
 import dev.rafthttp.cli.options.Probe;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.sidecar.SidecarOptions;
@@ -45,7 +45,7 @@ class SidecarArgumentsTest {
 
         @Override
         protected SidecarOptions evaluate() {
-            return arguments.options(new Listeners());
+            return arguments.options(new ListenAddresses());
         }
     }
 

@@ -35,7 +35,7 @@ public final class Attachment {
     private final Incoming incoming;
     private final SessionThreads threads;
     private final LongSupplier clock;
-    private final Inbox.Counters counters = new Inbox.Counters();
+    private final NodeQueue.Counters counters = new NodeQueue.Counters();
 
     private volatile @Nullable Session current;
 
@@ -84,7 +84,7 @@ public final class Attachment {
                 outgoing,
                 hello.getMerge(),
                 peers,
-                new Inbox(Inbox.MAX_MESSAGES, MemoryBudget.ofProcess(), counters, transport::reportBacklogFull),
+                new NodeQueue(NodeQueue.MAX_MESSAGES, MemoryBudget.ofProcess(), counters, transport::reportBacklogFull),
                 new Offers(connection, threads.disk(), threads.scheduler()),
                 threads.pool(),
                 clock);
@@ -126,7 +126,7 @@ public final class Attachment {
             // Stop receiving first, because closing the session resumes paused streams.
             transport.replaceNode(null);
             current = null;
-            int queued = session.inbox().size();
+            int queued = session.nodeQueue().size();
             LOG.info("node detached: {}{}", reason, queued == 0 ? "" : " (queued messages discarded: " + queued + ")");
             session.close();
         }
@@ -196,10 +196,10 @@ public final class Attachment {
 
     public Status status() {
         Session session = current;
-        int backpressured = session == null ? 0 : session.inbox().backpressured();
+        int backpressured = session == null ? 0 : session.nodeQueue().backpressured();
         int waiting = session == null
                 ? 0
-                : Math.max(0, session.inbox().size() - backpressured)
+                : Math.max(0, session.nodeQueue().size() - backpressured)
                         + session.offers().size();
         return new Status(
                 waiting,

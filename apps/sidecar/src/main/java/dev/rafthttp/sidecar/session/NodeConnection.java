@@ -57,7 +57,7 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
 
     private final Scheduler scheduler;
     private final Quota.Charge memory;
-    private final FrameDecoder decoder;
+    private final FromNodeDecoder decoder;
     private final Writer writer = new Writer();
     private final Callback readable =
             Callback.from(Invocable.InvocationType.NON_BLOCKING, this::onReadable, this::abort);
@@ -69,7 +69,7 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
     private @Nullable ByteBuffer early;
 
     /** What a connection carries. No method may block unless {@link #blocks} says so. */
-    interface Exchange extends FrameDecoder.Sink {
+    interface Exchange extends FromNodeDecoder.Sink {
         /** Returns the executor for work that must not run on the event loop. */
         Executor executor();
 
@@ -98,7 +98,7 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
         void onEnd(String reason);
 
         @Override
-        default void onSkipped(FrameDecoder.Skipped frame) throws ProtocolException {
+        default void onSkipped(FromNodeDecoder.Skipped frame) throws ProtocolException {
             throw new ProtocolException(frame.error());
         }
     }
@@ -131,7 +131,7 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
         super(endPoint, executor);
         this.scheduler = scheduler;
         this.memory = quota.open();
-        this.decoder = new FrameDecoder(maxMessageBytes, memory);
+        this.decoder = new FromNodeDecoder(maxMessageBytes, memory);
         this.exchange = first.apply(this);
     }
 
@@ -351,7 +351,7 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
         private @Nullable Output next() {
             ToNode last = lastFrame.get();
             isLast = last != null;
-            return last == null ? exchange.poll() : out -> FrameEncoder.put(out, last);
+            return last == null ? exchange.poll() : out -> ToNodeEncoder.put(out, last);
         }
 
         private void complete(boolean written) {

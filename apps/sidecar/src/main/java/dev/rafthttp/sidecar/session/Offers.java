@@ -226,7 +226,7 @@ final class Offers {
             ToNode.Builder frame = isWritten
                     ? ToNode.newBuilder().setEnd(End.getDefaultInstance())
                     : ToNode.newBuilder().setChunk(UnsafeByteOperations.unsafeWrap(chunk));
-            FrameEncoder.put(out, frame.build());
+            ToNodeEncoder.put(out, frame.build());
         }
 
         @Override

@@ -253,7 +253,7 @@ public final class OutgoingSnapshots {
         @Override
         public NodeConnection.@Nullable Output poll() {
             ToNode frame = unwritten.poll();
-            return frame == null ? null : out -> FrameEncoder.put(out, frame);
+            return frame == null ? null : out -> ToNodeEncoder.put(out, frame);
         }
 
         private void report(ToNode.Builder progress) {
@@ -264,7 +264,7 @@ public final class OutgoingSnapshots {
         }
 
         @Override
-        public void onSkipped(FrameDecoder.Skipped frame) {
+        public void onSkipped(FromNodeDecoder.Skipped frame) {
             complete(frame.error());
         }
 

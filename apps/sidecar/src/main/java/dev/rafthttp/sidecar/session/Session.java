@@ -55,7 +55,7 @@ final class Session implements NodeConnection.Exchange {
     private final Attachment attachment;
     private final Outgoing outgoing;
     private final Peers peers;
-    private final Inbox inbox;
+    private final NodeQueue nodeQueue;
     private final Offers offers;
     private final Executor executor;
     private final LongSupplier clock;
@@ -81,7 +81,7 @@ final class Session implements NodeConnection.Exchange {
             Outgoing outgoing,
             boolean merges,
             Peers peers,
-            Inbox inbox,
+            NodeQueue nodeQueue,
             Offers offers,
             Executor executor,
             LongSupplier clock) {
@@ -92,7 +92,7 @@ final class Session implements NodeConnection.Exchange {
         this.merger = merges ? outgoing.newMerger(send) : null;
         this.validMessages = merger == null ? send : merger::add;
         this.peers = peers;
-        this.inbox = inbox;
+        this.nodeQueue = nodeQueue;
         this.offers = offers;
         this.executor = executor;
         this.clock = clock;
@@ -112,8 +112,8 @@ final class Session implements NodeConnection.Exchange {
         return connection;
     }
 
-    Inbox inbox() {
-        return inbox;
+    NodeQueue nodeQueue() {
+        return nodeQueue;
     }
 
     Offers offers() {
@@ -149,7 +149,7 @@ final class Session implements NodeConnection.Exchange {
     /** Discards everything that waits for the node. */
     void close() {
         closed = true;
-        inbox.close(detached());
+        nodeQueue.close(detached());
         offers.close();
         transfers.forEach(NodeConnection::close);
     }
@@ -179,7 +179,7 @@ final class Session implements NodeConnection.Exchange {
     }
 
     @Override
-    public void onSkipped(FrameDecoder.Skipped frame) throws ProtocolException {
+    public void onSkipped(FromNodeDecoder.Skipped frame) throws ProtocolException {
         switch (frame.kind()) {
             case MESSAGE -> outgoing.unreadable(frame.route(), frame.reason(), frame.error());
             case MEMBERSHIP -> membershipResult(frame.error());
@@ -220,7 +220,7 @@ final class Session implements NodeConnection.Exchange {
     /** Queues a message, and returns a stage that completes when its sender may continue. */
     CompletionStage<Void> deliver(Envelope envelope) {
         checkAlive();
-        CompletionStage<Void> accepted = inbox.put(envelope);
+        CompletionStage<Void> accepted = nodeQueue.put(envelope);
         connection.signal();
         return closed ? CompletableFuture.failedStage(detached()) : accepted;
     }
@@ -256,6 +256,6 @@ final class Session implements NodeConnection.Exchange {
         if (isPingDue.getAndSet(false)) {
             frames.add(PING);
         }
-        return frames.isEmpty() ? inbox.poll() : out -> frames.forEach(frame -> FrameEncoder.put(out, frame));
+        return frames.isEmpty() ? nodeQueue.poll() : out -> frames.forEach(frame -> ToNodeEncoder.put(out, frame));
     }
 }

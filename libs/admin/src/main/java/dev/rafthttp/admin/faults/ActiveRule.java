@@ -24,7 +24,7 @@ final class ActiveRule {
     private final long seed;
     private final int number;
     private final int maxDirections;
-    private final Map<Direction, DirectionState> directions = new ConcurrentHashMap<>();
+    private final Map<DirectedLink, DirectionState> directions = new ConcurrentHashMap<>();
 
     /** The state shared by all directed links that are first seen after the limit is reached. */
     private final DirectionState shared;
@@ -74,7 +74,7 @@ final class ActiveRule {
     }
 
     private DirectionState of(RoutedMessage message) {
-        Direction direction = Direction.of(message);
+        DirectedLink direction = DirectedLink.of(message);
         // The size check is not atomic, so each concurrent caller may add one entry beyond the limit.
         if (directions.size() >= maxDirections) {
             return directions.getOrDefault(direction, shared);

@@ -46,9 +46,9 @@ public final class FaultInjector implements AutoCloseable {
         }
     }
 
-    private record Sequence(Direction direction, long group) {
+    private record Sequence(DirectedLink direction, long group) {
         static Sequence of(RoutedMessage routed) {
-            return new Sequence(Direction.of(routed), routed.group());
+            return new Sequence(DirectedLink.of(routed), routed.group());
         }
     }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.cli.options.Commands;
-import dev.rafthttp.cli.options.Listeners;
+import dev.rafthttp.cli.options.ListenAddresses;
 import dev.rafthttp.cli.sidecar.SidecarArguments;
 import dev.rafthttp.cli.sidecar.SidecarCommand;
 import io.fabric8.kubernetes.api.model.Container;
@@ -71,7 +71,7 @@ class KubeManifestsIT {
 
         @Override
         public Integer call() {
-            arguments.options(new Listeners());
+            arguments.options(new ListenAddresses());
             return 0;
         }
     }

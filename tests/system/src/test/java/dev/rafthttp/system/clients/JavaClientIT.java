@@ -13,7 +13,7 @@ import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.sidecarclient.Peer;
+import dev.rafthttp.sidecarclient.ClusterMember;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
@@ -213,7 +213,7 @@ class JavaClientIT {
     private SidecarClient started(SidecarClient.Builder builder) {
         SidecarClient client = builder.build();
         peers.forEach((id, urls) -> {
-            var unused = client.addPeer(Peer.voter(id, urls));
+            var unused = client.addPeer(ClusterMember.voter(id, urls));
         });
         client.start();
         return client;

@@ -16,7 +16,7 @@ import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecarclient.Peer;
+import dev.rafthttp.sidecarclient.ClusterMember;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import java.io.IOException;
 import java.net.URI;
@@ -106,11 +106,15 @@ class SidecarClientIT extends SidecarFixture {
     void shouldSetValidPeersAndRejectInvalidUrl() throws Exception {
         MemberId c = MemberId.parse("c");
 
-        a.setPeers(List.of(Peer.voter(A, List.of(peerA)), Peer.voter(c, List.of(Sidecars.freeUrl()))), List.of())
+        a.setPeers(
+                        List.of(
+                                ClusterMember.voter(A, List.of(peerA)),
+                                ClusterMember.voter(c, List.of(Sidecars.freeUrl()))),
+                        List.of())
                 .join();
 
         assertThat(firstPeerOf(nodeA).get("id").getAsString()).isEqualTo("c");
-        assertThatThrownBy(a.addPeer(Peer.voter(c, List.of(URI.create("ftp://c"))))::join)
+        assertThatThrownBy(a.addPeer(ClusterMember.voter(c, List.of(URI.create("ftp://c"))))::join)
                 .hasCauseInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("ftp://c");
         assertThat(a.isConnected()).isTrue();

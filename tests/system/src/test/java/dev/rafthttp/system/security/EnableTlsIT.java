@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonElement;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.cli.options.Commands;
-import dev.rafthttp.cli.options.Listeners;
+import dev.rafthttp.cli.options.ListenAddresses;
 import dev.rafthttp.cli.sidecar.SidecarArguments;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.raftpb.Message;
@@ -216,7 +216,7 @@ class EnableTlsIT extends SidecarFixture {
 
         @Override
         public Integer call() {
-            options = arguments.options(new Listeners());
+            options = arguments.options(new ListenAddresses());
             return 0;
         }
     }

@@ -26,11 +26,11 @@ import org.jspecify.annotations.Nullable;
  *   <li>Any other message pauses its stream or request, and is never dropped.
  * </ul>
  */
-final class Inbox {
+final class NodeQueue {
     /** The maximum number of queued messages per peer, group and message class, as in the transport's queues. */
     static final int MAX_MESSAGES = 4096;
 
-    private final RateLimitedLogger log = new RateLimitedLogger(Inbox.class);
+    private final RateLimitedLogger log = new RateLimitedLogger(NodeQueue.class);
     private final Counters counters;
     private final Consumer<Envelope> onOverflow;
     private final MessageQueue messages;
@@ -43,7 +43,7 @@ final class Inbox {
     }
 
     /** @param onOverflow notifies the sender of a group's message that did not fit */
-    Inbox(int maxMessages, MemoryBudget budget, Counters counters, Consumer<Envelope> onOverflow) {
+    NodeQueue(int maxMessages, MemoryBudget budget, Counters counters, Consumer<Envelope> onOverflow) {
         this.counters = counters;
         this.onOverflow = onOverflow;
         this.messages = new MessageQueue(budget, maxMessages, System::nanoTime, this::dropped);
@@ -84,7 +84,7 @@ final class Inbox {
         return new NodeConnection.Output() {
             @Override
             public void encode(FrameBuffer out) {
-                dequeued.takeMessages().forEach(message -> FrameEncoder.put(out, message.envelope()));
+                dequeued.takeMessages().forEach(message -> ToNodeEncoder.put(out, message.envelope()));
             }
 
             @Override

@@ -14,29 +14,29 @@ import java.util.Optional;
  * @param dialect the member's dialect, or empty for the sidecar's {@code --peer-dialect}
  * @param name what the sidecar's tools show in place of the ID, or the empty string
  */
-public record Peer(MemberId id, List<URI> urls, boolean isLearner, Optional<Dialect> dialect, String name) {
+public record ClusterMember(MemberId id, List<URI> urls, boolean isLearner, Optional<Dialect> dialect, String name) {
     /** Creates a peer. The sidecar validates the URLs. */
-    public Peer {
+    public ClusterMember {
         urls = List.copyOf(urls);
     }
 
     /** Returns a voting member with the default dialect. */
-    public static Peer voter(MemberId id, List<URI> urls) {
-        return new Peer(id, urls, false, Optional.empty(), "");
+    public static ClusterMember voter(MemberId id, List<URI> urls) {
+        return new ClusterMember(id, urls, false, Optional.empty(), "");
     }
 
     /** Returns a learner with the default dialect. */
-    public static Peer learner(MemberId id, List<URI> urls) {
-        return new Peer(id, urls, true, Optional.empty(), "");
+    public static ClusterMember learner(MemberId id, List<URI> urls) {
+        return new ClusterMember(id, urls, true, Optional.empty(), "");
     }
 
     /** Returns a copy with the given dialect. */
-    public Peer withDialect(Dialect peerDialect) {
-        return new Peer(id, urls, isLearner, Optional.of(peerDialect), name);
+    public ClusterMember withDialect(Dialect peerDialect) {
+        return new ClusterMember(id, urls, isLearner, Optional.of(peerDialect), name);
     }
 
     /** Returns a copy with the given display name. */
-    public Peer withName(String displayName) {
-        return new Peer(id, urls, isLearner, dialect, displayName);
+    public ClusterMember withName(String displayName) {
+        return new ClusterMember(id, urls, isLearner, dialect, displayName);
     }
 }

@@ -30,14 +30,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests an inbox shared by several peers. Their streams and the node are simulated on one thread. */
-class InboxTest {
+class NodeQueueTest {
     private static final int MESSAGES = 100;
     private static final int BYTES = 1 << 20;
 
     private final List<Envelope> dropped = new ArrayList<>();
-    private final Inbox.Counters counters = new Inbox.Counters();
+    private final NodeQueue.Counters counters = new NodeQueue.Counters();
     private final MemoryBudget budget = new MemoryBudget(8L * BYTES);
-    private final Inbox inbox = new Inbox(MESSAGES, budget, counters, dropped::add);
+    private final NodeQueue inbox = new NodeQueue(MESSAGES, budget, counters, dropped::add);
     private final FrameBuffer buffer = new FrameBuffer();
     private final Stream flood = new Stream(1);
     private final Stream other = new Stream(2);

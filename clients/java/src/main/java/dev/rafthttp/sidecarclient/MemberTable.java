@@ -16,12 +16,12 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** The membership according to the node, which is sent in full with each change and each Hello. Thread-safe. */
-final class PeerTable {
+final class MemberTable {
     private final Executor reports;
     private final Map<Long, Member> members = new LinkedHashMap<>();
     private boolean isComplete;
     private long version;
-    private @Nullable Session session;
+    private @Nullable ClientSession session;
     private @Nullable RuntimeException stopCause;
 
     /** The changes without a result, oldest first. They outlive sessions. */
@@ -29,7 +29,7 @@ final class PeerTable {
 
     private record Change(long version, CompletableFuture<Void> result) {}
 
-    PeerTable(Executor reports) {
+    MemberTable(Executor reports) {
         this.reports = reports;
     }
 
@@ -37,7 +37,7 @@ final class PeerTable {
         return Member.newBuilder().setId(id.value()).setStatus(status).build();
     }
 
-    static Member entry(Peer peer) {
+    static Member entry(ClusterMember peer) {
         return Member.newBuilder()
                 .setId(peer.id().value())
                 .setStatus(peer.isLearner() ? Member.Status.STATUS_LEARNER : Member.Status.STATUS_VOTER)
@@ -72,12 +72,12 @@ final class PeerTable {
     }
 
     /** Directs later changes to a new session, and returns the membership for its Hello. */
-    synchronized Optional<Membership> attach(Session next) {
+    synchronized Optional<Membership> attach(ClientSession next) {
         session = next;
         return version == 0 ? Optional.empty() : Optional.of(publish(next));
     }
 
-    private Membership publish(Session target) {
+    private Membership publish(ClientSession target) {
         long published = version;
         var unused = target.expectResult().thenAcceptAsync(result -> complete(published, failure(result)), reports);
         return Membership.newBuilder()
@@ -97,7 +97,7 @@ final class PeerTable {
     private void complete(long published, @Nullable RuntimeException failure) {
         for (Change next = changes.peek(); next != null && next.version <= published; next = changes.peek()) {
             changes.remove(next);
-            Session.complete(next.result, failure);
+            ClientSession.complete(next.result, failure);
         }
     }
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Fuzzes the decoder of the node's frames. */
-public class FrameDecoderFuzzTest {
+public class FromNodeDecoderFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 20_000;
     private static final int LIMIT_BYTES = 1 << 10;
 
@@ -71,8 +71,8 @@ public class FrameDecoderFuzzTest {
         List<Object> outcome = new ArrayList<>();
         MemoryBudget budget = new MemoryBudget(1 << 20);
         try (Quota.Charge memory = new Quota(budget, "frames", quotaBytes).open()) {
-            FrameDecoder decoder = new FrameDecoder(LIMIT_BYTES, memory);
-            FrameDecoder.Sink sink = new FrameDecoder.Sink() {
+            FromNodeDecoder decoder = new FromNodeDecoder(LIMIT_BYTES, memory);
+            FromNodeDecoder.Sink sink = new FromNodeDecoder.Sink() {
                 @Override
                 public void onFrame(FromNode frame) {
                     assertThat(budget.usedBytes()).isZero();
@@ -80,7 +80,7 @@ public class FrameDecoderFuzzTest {
                 }
 
                 @Override
-                public void onSkipped(FrameDecoder.Skipped frame) {
+                public void onSkipped(FromNodeDecoder.Skipped frame) {
                     assertThat(budget.usedBytes()).isZero();
                     outcome.add(List.of(frame.route(), frame.reason()));
                 }

@@ -15,13 +15,13 @@ import java.util.stream.Stream;
  *
  * @param byId names by hexadecimal member ID; an unnamed member maps to its ID
  */
-public record MemberNames(Map<String, String> byId) {
+public record ReportedNames(Map<String, String> byId) {
     /** Matches the sender and recipient IDs in a tap line, including their column padding. */
     private static final Pattern SENDER_AND_RECIPIENT = Pattern.compile(" +(\\S+) → (\\S+) +");
 
     /** Extracts the member names from a {@code GET /v1/status} response. */
-    public static MemberNames of(JsonObject status) {
-        MemberNames names = new MemberNames(new LinkedHashMap<>());
+    public static ReportedNames of(JsonObject status) {
+        ReportedNames names = new ReportedNames(new LinkedHashMap<>());
         boolean isSidecar = status.has("member");
         if (isSidecar) {
             names.add(status, "member");

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** Transfers the snapshots of one session, with their data in {@code snapshot.data}. Thread-safe; methods block. */
-record Snapshots(Dialer dialer, long session) {
+record InlineSnapshots(Dialer dialer, long session) {
     private static final int CHUNK_BYTES = 1 << 20;
 
     /** A received snapshot becomes one line, which takes several times its size in memory. */

@@ -8,7 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /** Tracks a command's listen URLs and their options, to detect duplicates and forwarding loops before binding. */
-public final class Listeners {
+public final class ListenAddresses {
     private final Map<URI, String> options = new LinkedHashMap<>();
 
     /** Registers a listen URL. Throws {@link OptionException} if its address is already registered. */

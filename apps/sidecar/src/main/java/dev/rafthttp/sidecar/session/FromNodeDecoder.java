@@ -21,7 +21,7 @@ import java.util.Arrays;
  * bytes received rather than with the declared length. A frame that does not fit is skipped, and the sink learns what
  * it was. Not thread-safe.
  */
-final class FrameDecoder {
+final class FromNodeDecoder {
     /** Every frame may be this large, however low the message size limit is. */
     static final int MIN_LIMIT_BYTES = 1 << 20;
 
@@ -61,7 +61,7 @@ final class FrameDecoder {
     record Skipped(FromNode.FrameCase kind, RaftMessage route, DropReason reason, String error) {}
 
     /** @param memory is charged for a frame until it is passed to the sink */
-    FrameDecoder(int maxMessageBytes, Quota.Charge memory) {
+    FromNodeDecoder(int maxMessageBytes, Quota.Charge memory) {
         this.maxMessageBytes = maxMessageBytes;
         this.maxPayloadBytes = Math.max(maxMessageBytes, MIN_LIMIT_BYTES);
         this.memory = memory;

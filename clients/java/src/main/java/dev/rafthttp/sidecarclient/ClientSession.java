@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * delivers proposals, and the timer pings. Every failure leads to {@link #end}, which releases all of them.
  */
 @SuppressWarnings("UndefinedEquals") // Futures are compared by identity.
-final class Session {
+final class ClientSession {
     private static final int CONNECT_TIMEOUT_SECONDS = 5;
 
     /** The limit for silence and for a suspension of this process. The sidecar uses the same. */
@@ -93,7 +93,7 @@ final class Session {
         void run() throws Exception;
     }
 
-    Session(Context context) {
+    ClientSession(Context context) {
         this.context = context;
         connection = new Connection(context.endpoint);
     }

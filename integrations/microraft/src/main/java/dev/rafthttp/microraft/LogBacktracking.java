@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * MicroRaftTransport} therefore includes the follower's last accepted index in each rejection, and this class
  * synthesizes the intermediate rejections locally.
  */
-final class Rejections {
+final class LogBacktracking {
     /** Maximum number of entries to skip per rejection. */
     static final int MAX_SKIPPED_ENTRIES = 10_000;
 
@@ -30,7 +30,7 @@ final class Rejections {
 
     private record Rejected(long term, long nextIndex) {}
 
-    Rejections(RaftpbMapping mapping) {
+    LogBacktracking(RaftpbMapping mapping) {
         this.mapping = mapping;
     }
 

@@ -10,13 +10,13 @@ import dev.rafthttp.session.RaftMessage;
 import dev.rafthttp.session.ToNode;
 
 /** Appends length-delimited {@link ToNode} frames to a buffer. */
-final class FrameEncoder {
+final class ToNodeEncoder {
     private static final int MESSAGE_TAG = ToNode.MESSAGE_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
     private static final int MEMBER_TAG = RaftMessage.MEMBER_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT;
     private static final int GROUP_TAG = RaftMessage.GROUP_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT;
     private static final int RAFTPB_TAG = RaftMessage.RAFTPB_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
-    private FrameEncoder() {}
+    private ToNodeEncoder() {}
 
     static void put(FrameBuffer out, ToNode frame) {
         out.putVarint(frame.getSerializedSize());
