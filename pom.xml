@@ -65,9 +65,7 @@
     <release.url/>
     <release.developer/>
 
-    <jetty.version>12.1.14</jetty.version>
-    <!-- The latest published version. It is compatible with the Jetty version above, which overrides its own. -->
-    <jetty.unixdomain.version>12.1.12</jetty.unixdomain.version>
+    <jetty.version>12.1.15</jetty.version>
     <!-- The oldest supported version. Generated code runs on newer protobuf runtimes, but not on older ones. -->
     <protobuf.version>3.25.8</protobuf.version>
     <protobuf.newest.version>4.36.2</protobuf.newest.version>
@@ -258,17 +256,6 @@
         <version>${jetty.version}</version>
         <type>pom</type>
         <scope>import</scope>
-      </dependency>
-      <dependency>
-        <groupId>org.eclipse.jetty</groupId>
-        <artifactId>jetty-unixdomain-server</artifactId>
-        <version>${jetty.unixdomain.version}</version>
-        <exclusions>
-          <exclusion>
-            <groupId>*</groupId>
-            <artifactId>*</artifactId>
-          </exclusion>
-        </exclusions>
       </dependency>
       <dependency>
         <groupId>com.google.protobuf</groupId>
