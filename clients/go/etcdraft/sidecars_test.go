@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -24,6 +23,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 	"rafthttp.dev/sidecar"
+	"rafthttp.dev/sidecar/internal/freeport"
 )
 
 const timeout = 2 * time.Minute
@@ -80,9 +80,9 @@ func TestWithSidecars(t *testing.T) {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(pem)
 
-	peers := []sidecar.Peer{{ID: 1, URLs: []string{"http://" + freeAddress(t)}}, {ID: 2, URLs: []string{"http://" + freeAddress(t)}}}
+	peers := []sidecar.Peer{{ID: 1, URLs: []string{"http://" + freeport.Address(t)}}, {ID: 2, URLs: []string{"http://" + freeport.Address(t)}}}
 	losses := make(chan sidecar.Loss, 1000)
-	config1 := sidecar.Config{URL: "https://" + freeAddress(t), Member: 1, Cluster: 1, Peers: peers, TokenFile: token,
+	config1 := sidecar.Config{URL: "https://" + freeport.Address(t), Member: 1, Cluster: 1, Peers: peers, TokenFile: token,
 		TLS: &tls.Config{RootCAs: roots}, OnLoss: func(loss sidecar.Loss) { losses <- loss }}
 	config2 := sidecar.Config{URL: "unix:" + filepath.Join(dir, "2.sock"), Member: 2, Cluster: 1, Peers: peers}
 	sidecar1 := startSidecar(t, config1, "--node-token-file="+token, "--node-cert-file="+cert, "--node-key-file="+key)
@@ -201,13 +201,6 @@ func start(t *testing.T, config sidecar.Config, node Node) *Client {
 	check(t, err)
 	t.Cleanup(func() { client.Close() })
 	return client
-}
-
-func freeAddress(t *testing.T) string {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	check(t, err)
-	defer listener.Close()
-	return listener.Addr().String()
 }
 
 // awaitLink sends heartbeats until one arrives.

@@ -11,7 +11,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -23,6 +22,7 @@ import (
 
 	"github.com/hashicorp/raft"
 	"rafthttp.dev/sidecar"
+	"rafthttp.dev/sidecar/internal/freeport"
 )
 
 const timeout = time.Minute
@@ -50,7 +50,7 @@ type server struct {
 }
 
 func newServer(t *testing.T, id raft.ServerID, options ...string) *server {
-	s := &server{id: id, address: raft.ServerAddress(freeAddress(t)), api: "http://" + freeAddress(t)}
+	s := &server{id: id, address: raft.ServerAddress(freeport.Address(t)), api: "http://" + freeport.Address(t)}
 	s.command = []string{os.Getenv("RAFTHTTP"), "sidecar", "--cluster-id=1", "--member-id=" + s.hex(),
 		fmt.Sprintf("--peer=%s=http://%s", s.hex(), s.address), "--listen-node=" + s.api, "--snapshot-dir=" + t.TempDir(),
 		"--check-safety", "--enable-faults", "--peer-unreachable-timeout=5s"}
@@ -186,13 +186,6 @@ func awaitVoters(t *testing.T, voters int, servers ...*server) {
 	for _, s := range servers {
 		await(t, func() bool { return s.status(t).Quorum.Voters == voters })
 	}
-}
-
-func freeAddress(t *testing.T) string {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	is(t, err, nil)
-	defer listener.Close()
-	return listener.Addr().String()
 }
 
 func await(t *testing.T, condition func() bool) {

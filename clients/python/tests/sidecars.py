@@ -1,6 +1,7 @@
 """Real sidecars and a recording node for the tests."""
 
 import asyncio
+import contextlib
 import hashlib
 import os
 import socket
@@ -12,6 +13,8 @@ from typing import Any
 from rafthttp_sidecar import Client, Handler, Loss, Message, Snapshot
 from rafthttp_sidecar import session_pb2 as pb
 
+# Below the ephemeral range, so that no connection occupies a port while its sidecar starts or restarts.
+PORTS = iter(range(10000, 11000))
 RAFTHTTP = os.environ.setdefault("RAFTHTTP", str(Path(__file__).parents[3] / "bin/rafthttp"))
 CLUSTER = 1
 TIMEOUT_SECONDS = 120
@@ -41,8 +44,10 @@ async def read_frame(reader: asyncio.StreamReader) -> pb.FromNode:
 
 
 def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        return int(server.getsockname()[1])
+    for port in PORTS:
+        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
+            return port
+    raise OSError("no free port between 10000 and 11000")
 
 
 async def until(condition: Callable[[], object], step: Callable[[], object] = lambda: None) -> None:

@@ -7,6 +7,7 @@ use std::net::TcpListener;
 use std::path::Path;
 use std::process::Stdio;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU16, Ordering::Relaxed};
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -125,7 +126,10 @@ async fn start_node<C: Types>(
 
 /// Starts members whose Raft is not initialized, and therefore only responds.
 pub async fn start<C: Types, const N: usize>() -> [Member<C>; N] {
-    let listeners = [(); N].map(|()| [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap()));
+    // Below the ephemeral range, so that no connection occupies a port while its sidecar starts or restarts.
+    static NEXT_PORT: AtomicU16 = AtomicU16::new(13000);
+    let mut free = (0..1000).flat_map(|_| TcpListener::bind(("127.0.0.1", NEXT_PORT.fetch_add(1, Relaxed))));
+    let listeners = [(); N].map(|()| [(); 2].map(|()| free.next().expect("no free port")));
     let addresses = listeners.map(|pair| pair.map(|listener| listener.local_addr().unwrap()));
     let members = (0..N).map(async |i| {
         let (id, url) = (format!("node-{i}"), format!("http://{}", addresses[i][1]));
