@@ -54,20 +54,24 @@ func (s *server) install(t *testing.T, to *server, args *raft.InstallSnapshotReq
 	is(t, next(t, result), nil)
 }
 
+// A sidecar reports a peer at most once per second, so a loss on the old streams can fail a call that much later.
+const lateReports = 1500 * time.Millisecond
+
+// awaitLink waits until calls have succeeded for so long that no report of an earlier loss is pending.
 func (s *server) awaitLink(t *testing.T, to *server) {
 	to.SetHeartbeatHandler(accept)
-	successes := 0
-	await(t, func() bool { // Loss reports of the old streams can follow the first success.
+	healthySince := time.Now()
+	await(t, func() bool {
 		// Appends have their own stream. A probe for a planted response tests it without involving Raft.
 		c := s.newCall(header{kind: msgApp, to: to.member, probe: true}, nil)
 		to.mu.Lock()
 		to.served[callKey{s.member, c.request.call}] = encode(header{kind: msgAppResp, from: to.member, to: s.member, call: c.request.call}, nil)
 		to.mu.Unlock()
 		s.client.Send(c.message)
-		if successes++; c.wait(nil) != nil || next(t, s.heartbeat(to)) != nil {
-			successes = 0
+		if c.wait(nil) != nil || next(t, s.heartbeat(to)) != nil {
+			healthySince = time.Now()
 		}
-		return successes == 3
+		return time.Since(healthySince) > lateReports
 	})
 }
 
