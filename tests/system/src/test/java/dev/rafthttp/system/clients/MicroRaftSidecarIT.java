@@ -203,7 +203,6 @@ class MicroRaftSidecarIT extends SidecarFixture {
                 .containsExactly(SafetyProperty.SINGLE_VOTE);
     }
 
-    /** This example appears in docs/guides/microraft.md. */
     @Test
     void shouldReplicateWhenMemberIsBuiltWithSidecar() {
         MemberEndpoint local = endpoint(1);
