@@ -30,7 +30,7 @@ class StalledNodeIT extends SidecarPair {
     private static final int PEERS = 32;
     private static final int POSTS = 300;
 
-    /** The nodeQueue's message limit per peer and lane. */
+    /** The node queue's message limit per peer and lane. */
     private static final int CAPACITY = 4096;
 
     private static MemberId peer(int number) {
