@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.raftpb.Message;
 import java.time.Duration;
 import java.util.function.UnaryOperator;
@@ -38,7 +38,7 @@ class AcknowledgementTest {
     void shouldAcknowledgeLinkHeartbeatImmediately() throws Exception {
         start(NEVER, NEVER);
         Frames frames = new Frames(StreamType.MSGAPP);
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MSGAPP)) {
             peer.sendChunk(frames.linkHeartbeats(1));
             assertThat(peer.readAck()).isZero();
 
@@ -52,7 +52,7 @@ class AcknowledgementTest {
     void shouldAcknowledgeEachLinkHeartbeatInBurst() throws Exception {
         start(NEVER, NEVER);
         int heartbeats = 10;
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(new Frames(StreamType.MESSAGE).linkHeartbeats(heartbeats));
             for (int i = 0; i < heartbeats; i++) {
                 assertThat(peer.readAck()).isZero();
@@ -64,7 +64,7 @@ class AcknowledgementTest {
     void shouldAcknowledgeMessagesPeriodically() throws Exception {
         start(Duration.ofMillis(20), NEVER);
         Frames frames = new Frames(StreamType.MSGAPP);
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MSGAPP)) {
             for (int i = 1; i <= 5; i++) {
                 peer.sendChunk(frames.of(frames.message(i)));
                 assertThat(peer.readAck()).isEqualTo(i);
@@ -76,7 +76,7 @@ class AcknowledgementTest {
     void shouldRepeatLastAcknowledgementWhenIdle() throws Exception {
         start(Duration.ofMillis(20), Duration.ofMillis(40));
         Frames frames = new Frames(StreamType.MESSAGE);
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
             assertThat(peer.readAck()).isZero();
             peer.sendChunk(frames.of(frames.message(1)));
             peer.readAcksUpTo(1);
@@ -91,7 +91,7 @@ class AcknowledgementTest {
         start(Duration.ofMillis(20), Duration.ofMillis(40));
         member.backpressure.holdWhen(message -> message.getIndex() == 2);
         Frames frames = new Frames(StreamType.MSGAPP);
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MSGAPP)) {
             peer.sendChunk(frames.of(frames.message(1), frames.message(2), frames.message(3)));
             peer.readAcksUpTo(1);
             for (int i = 0; i < 10; i++) {
@@ -108,8 +108,8 @@ class AcknowledgementTest {
         member.backpressure.holdWhen(message -> true);
         Frames apps = new Frames(StreamType.MSGAPP);
         Frames frames = new Frames(StreamType.MESSAGE);
-        try (ScriptedPeer held = ScriptedPeer.onStream(member, StreamType.MSGAPP);
-                ScriptedPeer free = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+        try (DialingPeer held = DialingPeer.onStream(member, StreamType.MSGAPP);
+                DialingPeer free = DialingPeer.onStream(member, StreamType.MESSAGE)) {
             held.sendChunk(apps.of(apps.message(1)));
             for (int i = 0; i < 10; i++) {
                 free.sendChunk(frames.linkHeartbeats(1));
@@ -125,7 +125,7 @@ class AcknowledgementTest {
         Frames frames = new Frames(StreamType.MESSAGE);
         Message misdirected = frames.message(2).toBuilder().setTo(9).build();
         Request request = Request.stream(StreamType.MESSAGE).without("Expect");
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send((offer == null ? request : request.with(Protocol.EXTENSIONS, offer)).bytes());
             assertThat(peer.readHeaders().fields().get("x-rafthttp-extensions")).isEqualTo(isFull ? "full-acks" : null);
 

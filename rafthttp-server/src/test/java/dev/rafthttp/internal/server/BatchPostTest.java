@@ -6,8 +6,8 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
-import dev.rafthttp.internal.server.ScriptedPeer.Response;
+import dev.rafthttp.internal.server.DialingPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.Response;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
@@ -41,7 +41,7 @@ class BatchPostTest {
 
     /** Sends a request and returns the status, followed by the acknowledgement or the body. */
     private String outcome(Request request, byte... body) throws IOException {
-        Response response = ScriptedPeer.exchange(member, request, body);
+        Response response = DialingPeer.exchange(member, request, body);
         assertThat(response.header(Protocol.CLUSTER_ID)).isEqualTo("cafe");
         return response.status() + " "
                 + Objects.requireNonNullElse(
@@ -124,7 +124,7 @@ class BatchPostTest {
 
     @Test
     void shouldRejectChunkedBatchExceedingLimit() throws IOException {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(Request.batch(0, 0)
                     .without("Content-Length")
                     .with("Transfer-Encoding", "chunked")
@@ -140,7 +140,7 @@ class BatchPostTest {
 
     @Test
     void shouldReleaseMemoryWhenBodyIsTruncated() throws IOException {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(Request.batch(0, 200_000).bytes());
             peer.send(new byte[100_000]);
             await().until(() -> member.received.usedBytes() > 0);
@@ -156,7 +156,7 @@ class BatchPostTest {
                 ReceivingMember receiver =
                         new ReceivingMember(builder -> builder.unreachableTimeout(Duration.ofMinutes(1))
                                 .acknowledgements(Duration.ofMillis(100), Duration.ofSeconds(30)));
-                ScriptedPeer peer = new ScriptedPeer(receiver.url())) {
+                DialingPeer peer = new DialingPeer(receiver.url())) {
             receiver.backpressure.holdWhen(message -> true);
             peer.send(Request.firstBatch().bytes());
             assertThat(peer.readResponse().status()).isEqualTo(204);

@@ -10,7 +10,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.codec.BlockEncoder;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
@@ -37,7 +37,7 @@ class ChecksumTest {
 
     @Test
     void shouldCloseStreamWhenBlockIsCorrupt() throws IOException {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(Request.stream(StreamType.MESSAGE)
                     .with(Protocol.EXTENSIONS, Protocol.CRC32C)
                     .bytes());
@@ -53,11 +53,11 @@ class ChecksumTest {
 
     @Test
     void shouldCloseStreamWhenBatchIsCorrupt() throws IOException {
-        ScriptedPeer.exchange(member, Request.firstBatch().with(Protocol.EXTENSIONS, Protocol.CRC32C), new byte[0]);
+        DialingPeer.exchange(member, Request.firstBatch().with(Protocol.EXTENSIONS, Protocol.CRC32C), new byte[0]);
         byte[] body = blocks();
 
         // Retry, because a busy member responds with 202 before it has processed the batch.
-        await().until(() -> ScriptedPeer.exchange(member, Request.batch(0, body.length), body)
+        await().until(() -> DialingPeer.exchange(member, Request.batch(0, body.length), body)
                         .status()
                 == 409);
 
@@ -89,14 +89,14 @@ class ChecksumTest {
     void shouldRejectRequestsWithoutRequiredChecksums() throws IOException {
         byte[] body = frames.message(1).toByteArray();
         try (ReceivingMember strict = new ReceivingMember(builder -> builder.checksums(Checksums.ON));
-                ScriptedPeer peer = new ScriptedPeer(strict.url())) {
+                DialingPeer peer = new DialingPeer(strict.url())) {
             peer.send(Request.stream(StreamType.MESSAGE).bytes());
             assertThat(peer.readHeaders().status()).isEqualTo(412);
             assertThat(openBatches(strict, Protocol.FULL_ACKS)).isEqualTo(412);
             assertThat(post(strict, "md5=:AAAA:", body)).isEqualTo(412);
             Request plain =
                     new Request("POST", Protocol.PIPELINE_PATH).with("Content-Length", Integer.toString(body.length));
-            assertThat(ScriptedPeer.exchange(strict, plain, body).status()).isEqualTo(412);
+            assertThat(DialingPeer.exchange(strict, plain, body).status()).isEqualTo(412);
             assertThat(strict.processed).isEmpty();
             await().untilAsserted(() -> assertThat(log.warnings())
                     .anyMatch(line -> line.contains("does not include the required checksums")));
@@ -110,7 +110,7 @@ class ChecksumTest {
 
     private static int openBatches(ReceivingMember to, String extensions) throws IOException {
         Request request = Request.firstBatch().with(Protocol.EXTENSIONS, extensions);
-        return ScriptedPeer.exchange(to, request, new byte[0]).status();
+        return DialingPeer.exchange(to, request, new byte[0]).status();
     }
 
     private int post(String digest, byte[] body) throws IOException {
@@ -121,7 +121,7 @@ class ChecksumTest {
         Request request = new Request("POST", Protocol.PIPELINE_PATH)
                 .with("Content-Length", Integer.toString(body.length))
                 .with(UploadHeaders.CONTENT_DIGEST, digest);
-        return ScriptedPeer.exchange(to, request, body).status();
+        return DialingPeer.exchange(to, request, body).status();
     }
 
     /** Returns an intact block followed by a two-message block whose second message is corrupt. */

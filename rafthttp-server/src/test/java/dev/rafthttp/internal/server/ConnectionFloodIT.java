@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.Request;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,13 +25,13 @@ class ConnectionFloodIT {
     private static final AccessLimits LOW_LIMITS = new AccessLimits(64, 8, Duration.ofMinutes(1), 0);
     private static final int FLOOD_SIZE = 4 * LOW_LIMITS.connections();
 
-    private final List<ScriptedPeer> clients = new ArrayList<>();
+    private final List<DialingPeer> clients = new ArrayList<>();
     private ReceivingMember member =
             new ReceivingMember(builder -> builder.access(LOW_LIMITS).streamTimeout(Duration.ofMinutes(1)));
 
     @AfterEach
     void close() throws IOException {
-        for (ScriptedPeer each : clients) {
+        for (DialingPeer each : clients) {
             each.close();
         }
         member.close();
@@ -39,7 +39,7 @@ class ConnectionFloodIT {
 
     private void open(String prefix) throws IOException {
         for (int i = 0; i < FLOOD_SIZE; i++) {
-            ScriptedPeer client = new ScriptedPeer(member.url());
+            DialingPeer client = new DialingPeer(member.url());
             clients.add(client);
             client.send(prefix);
         }
@@ -50,12 +50,12 @@ class ConnectionFloodIT {
     @ValueSource(strings = {"", "POST /ra", "GET /raft/probing HTTP/1.1\r\nHost: x\r\nX-A: a"})
     void shouldKeepAndAcceptStreamsDuringConnectionFlood(String prefix) throws Exception {
         Frames frames = new Frames(StreamType.MESSAGE);
-        try (ScriptedPeer before = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+        try (DialingPeer before = DialingPeer.onStream(member, StreamType.MESSAGE)) {
             open(prefix);
 
             before.sendChunk(frames.of(frames.message(1)));
             before.readAcksUpTo(1);
-            try (ScriptedPeer late = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
+            try (DialingPeer late = DialingPeer.onStream(member, StreamType.MSGAPP)) {
                 open(prefix);
 
                 Frames appends = new Frames(StreamType.MSGAPP);
@@ -69,7 +69,7 @@ class ConnectionFloodIT {
     void shouldCloseConnectionWhenHeadersTimeOut() throws Exception {
         member.close();
         member = new ReceivingMember(builder -> builder.access(new AccessLimits(64, 8, Duration.ofMillis(100), 0)));
-        try (ScriptedPeer slow = new ScriptedPeer(member.url())) {
+        try (DialingPeer slow = new DialingPeer(member.url())) {
             slow.send("GET " + Protocol.PROBING_PATH + " HTTP/1.1\r\nHost: x\r\nX-A: ");
 
             slow.readToEndOfConnection();
@@ -81,7 +81,7 @@ class ConnectionFloodIT {
         member.close();
         // Use a longer header timeout, because it also applies to the first request, which must succeed.
         member = new ReceivingMember(builder -> builder.access(new AccessLimits(64, 8, Duration.ofSeconds(1), 0)));
-        try (ScriptedPeer slow = new ScriptedPeer(member.url())) {
+        try (DialingPeer slow = new DialingPeer(member.url())) {
             slow.send(new Request("GET", Protocol.PROBING_PATH).bytes());
             assertThat(slow.readResponse().status()).isEqualTo(200);
             slow.send("GET ");
@@ -93,13 +93,13 @@ class ConnectionFloodIT {
     @Test
     void shouldRejectPostWhenMemberReachesConnectionLimit() throws Exception {
         for (int i = 0; i < LOW_LIMITS.connectionsPerMember(); i++) {
-            ScriptedPeer slow = new ScriptedPeer(member.url());
+            DialingPeer slow = new DialingPeer(member.url());
             clients.add(slow);
             slow.send(Request.post(100).with("Expect", "100-continue").bytes());
             assertThat(slow.readHeaders().status()).isEqualTo(100);
         }
 
-        assertThat(ScriptedPeer.exchange(member, Request.post(0), new byte[0]).body())
+        assertThat(DialingPeer.exchange(member, Request.post(0), new byte[0]).body())
                 .isEqualTo("too many connections from this member\n");
     }
 
@@ -110,11 +110,11 @@ class ConnectionFloodIT {
         byte[] probe = new Request("GET", Protocol.PROBING_PATH)
                 .without(Protocol.SERVER_FROM)
                 .bytes();
-        try (ScriptedPeer oldest = new ScriptedPeer(member.url())) {
+        try (DialingPeer oldest = new DialingPeer(member.url())) {
             for (int i = 0; i <= LOW_LIMITS.unauthenticatedConnectionsPerAddress(); i++) {
-                ScriptedPeer other = new ScriptedPeer(member.url());
+                DialingPeer other = new DialingPeer(member.url());
                 clients.add(other);
-                for (ScriptedPeer each : List.of(other, oldest)) {
+                for (DialingPeer each : List.of(other, oldest)) {
                     each.send(probe);
                     assertThat(each.readResponse().status()).isEqualTo(200);
                 }
@@ -125,9 +125,9 @@ class ConnectionFloodIT {
 
     @Test
     void shouldCountRejectedRequestsByStatus() throws Exception {
-        ScriptedPeer.exchange(member, new Request("GET", Protocol.PROBING_PATH), new byte[0]);
-        ScriptedPeer.exchange(member, Request.post(1), MALFORMED);
-        ScriptedPeer.exchange(member, Request.post(1).with(Protocol.CLUSTER_ID, "beef"), MALFORMED);
+        DialingPeer.exchange(member, new Request("GET", Protocol.PROBING_PATH), new byte[0]);
+        DialingPeer.exchange(member, Request.post(1), MALFORMED);
+        DialingPeer.exchange(member, Request.post(1).with(Protocol.CLUSTER_ID, "beef"), MALFORMED);
 
         await().untilAsserted(() -> assertThat(member.rejectedRequests()).containsOnly(entry(400, 1L), entry(412, 1L)));
     }

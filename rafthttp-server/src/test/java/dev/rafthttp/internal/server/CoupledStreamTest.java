@@ -15,8 +15,8 @@ import dev.rafthttp.internal.config.TransportHooks.StreamRequest;
 import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
-import dev.rafthttp.internal.server.ScriptedPeer.Response;
+import dev.rafthttp.internal.server.DialingPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.Response;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
@@ -92,15 +92,15 @@ class CoupledStreamTest {
         return Objects.requireNonNull(member.peers.get(ReceivingMember.PEER));
     }
 
-    private ScriptedPeer requestStream(StreamType type) throws Exception {
-        ScriptedPeer peer = new ScriptedPeer(member.url());
+    private DialingPeer requestStream(StreamType type) throws Exception {
+        DialingPeer peer = new DialingPeer(member.url());
         peer.send(Request.pull(type).bytes());
         return peer;
     }
 
     @Test
     void shouldDeferResponseUntilCouplerAccepts() throws Exception {
-        try (ScriptedPeer reader = requestStream(StreamType.MSGAPP)) {
+        try (DialingPeer reader = requestStream(StreamType.MSGAPP)) {
             TransportHooks.StreamRequest request = coupler.next();
             await().during(Duration.ofMillis(300)).until(() -> !reader.hasResponse());
             assertThat(peer().isAttached(StreamType.MSGAPP)).isFalse();
@@ -114,7 +114,7 @@ class CoupledStreamTest {
 
     @Test
     void shouldSendCustomResponseWhenCouplerRejects() throws Exception {
-        try (ScriptedPeer reader = requestStream(StreamType.MESSAGE)) {
+        try (DialingPeer reader = requestStream(StreamType.MESSAGE)) {
             coupler.next().reject(new CustomResponse(410, Map.of("X-Why", List.of("test")), "gone\n", new Exception()));
 
             Response response = reader.readResponse();
@@ -129,7 +129,7 @@ class CoupledStreamTest {
     @Test
     void shouldAbortConnectionWhenAcceptRunsOutOfMemory() throws Exception {
         Error failure = new OutOfMemoryError("injected");
-        try (ScriptedPeer reader = requestStream(StreamType.MSGAPP)) {
+        try (DialingPeer reader = requestStream(StreamType.MSGAPP)) {
             TransportHooks.StreamRequest request = coupler.next();
             coupler.failure = failure;
 
@@ -141,7 +141,7 @@ class CoupledStreamTest {
 
     @Test
     void shouldIgnoreAllButFirstDecision() throws Exception {
-        try (ScriptedPeer reader = requestStream(StreamType.MESSAGE)) {
+        try (DialingPeer reader = requestStream(StreamType.MESSAGE)) {
             TransportHooks.StreamRequest request = coupler.next();
             request.accept();
             request.reject(CustomResponse.abort(new PeerUnreachableException("too late")));
@@ -154,7 +154,7 @@ class CoupledStreamTest {
 
     @Test
     void shouldNotifyCouplerOnceWhenStreamIsClosedRepeatedly() throws Exception {
-        try (ScriptedPeer reader = requestStream(StreamType.MESSAGE)) {
+        try (DialingPeer reader = requestStream(StreamType.MESSAGE)) {
             coupler.next().accept();
             assertThat(reader.readHeaders().status()).isEqualTo(200);
             awaitEvents("requested message OUTBOUND", "opened message OUTBOUND");
@@ -173,10 +173,10 @@ class CoupledStreamTest {
 
     @Test
     void shouldReportCloseBeforeOpenWhenStreamIsReplaced() throws Exception {
-        try (ScriptedPeer older = requestStream(StreamType.MESSAGE)) {
+        try (DialingPeer older = requestStream(StreamType.MESSAGE)) {
             coupler.next().accept();
             awaitEvents("requested message OUTBOUND", "opened message OUTBOUND");
-            try (ScriptedPeer newer = requestStream(StreamType.MESSAGE)) {
+            try (DialingPeer newer = requestStream(StreamType.MESSAGE)) {
                 coupler.next().accept();
 
                 assertThat(newer.readHeaders().status()).isEqualTo(200);
@@ -212,7 +212,7 @@ class CoupledStreamTest {
     void shouldReportPushStreamLifecycle() throws Exception {
         try (ReceivingMember pushedTo = new ReceivingMember(
                         ReceivingMember.ID, ReceivingMember.PEER, Dialect.PUSH, coupler, builder -> builder);
-                ScriptedPeer writer = new ScriptedPeer(pushedTo.url())) {
+                DialingPeer writer = new DialingPeer(pushedTo.url())) {
             writer.send(Request.stream(StreamType.MESSAGE).bytes());
             coupler.next().accept();
             assertThat(writer.readHeaders().status()).isEqualTo(100);
@@ -227,7 +227,7 @@ class CoupledStreamTest {
     void shouldRejectRemovedPeerWithoutCallingCoupler() throws Exception {
         member.removed.add(ReceivingMember.PEER);
 
-        assertThat(ScriptedPeer.exchange(member, Request.pull(StreamType.MESSAGE), new byte[0])
+        assertThat(DialingPeer.exchange(member, Request.pull(StreamType.MESSAGE), new byte[0])
                         .status())
                 .isEqualTo(410);
         assertThat(coupler.events).isEmpty();

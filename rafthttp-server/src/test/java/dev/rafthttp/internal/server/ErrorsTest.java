@@ -7,7 +7,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.TestReceiver;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -67,7 +67,7 @@ class ErrorsTest {
     @MethodSource("requests")
     void shouldRespondWith503WhenHeaderValidationThrowsError(Request request, Failure failure) throws Exception {
         member.failure = failure;
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(request.bytes());
 
             assertThat(peer.readHeaders().status()).isEqualTo(503);
@@ -85,8 +85,7 @@ class ErrorsTest {
             throw failure.get();
         };
 
-        assertThat(ScriptedPeer.exchange(member, Request.post(VOTE.length), VOTE)
-                        .status())
+        assertThat(DialingPeer.exchange(member, Request.post(VOTE.length), VOTE).status())
                 .isEqualTo(500);
 
         member.raft = message -> {};
@@ -101,7 +100,7 @@ class ErrorsTest {
             throw failure.get();
         });
 
-        assertThat(ScriptedPeer.exchange(member, SnapshotPosts.withLength(SNAPSHOT.length), SNAPSHOT)
+        assertThat(DialingPeer.exchange(member, SnapshotPosts.withLength(SNAPSHOT.length), SNAPSHOT)
                         .status())
                 .isEqualTo(500);
 
@@ -113,7 +112,7 @@ class ErrorsTest {
         member.raft = message -> {
             throw Failure.MEMORY.get();
         };
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(new Frames(StreamType.MESSAGE).of(Frames.message(MessageType.MsgVote, 7)));
 
             assertThat(peer.isAborted()).isTrue();
@@ -127,8 +126,7 @@ class ErrorsTest {
     private void assertWorks() throws IOException {
         await().untilAsserted(() -> assertThat(member.connections()).isZero());
         assertThat(member.received.usedBytes()).isZero();
-        assertThat(ScriptedPeer.exchange(member, Request.post(VOTE.length), VOTE)
-                        .status())
+        assertThat(DialingPeer.exchange(member, Request.post(VOTE.length), VOTE).status())
                 .isEqualTo(204);
     }
 }

@@ -43,7 +43,7 @@ class InboundLeakTest {
     private static void openAndEnd(ReceivingMember member, int cycle) throws Exception {
         StreamType type = cycle % 2 == 0 ? StreamType.MESSAGE : StreamType.MSGAPP;
         Frames frames = new Frames(type);
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, type)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, type)) {
             peer.sendChunk(frames.of(frames.message(1)));
             switch (cycle % 5) {
                 case 0 -> {
@@ -55,7 +55,7 @@ class InboundLeakTest {
                     assertThat(peer.isAborted()).isTrue();
                 }
                 case 2 -> {
-                    try (ScriptedPeer newer = ScriptedPeer.onStream(member, type)) {
+                    try (DialingPeer newer = DialingPeer.onStream(member, type)) {
                         assertThat(peer.isAborted()).isTrue();
                         newer.sendChunk(frames.linkHeartbeats(1));
                     }

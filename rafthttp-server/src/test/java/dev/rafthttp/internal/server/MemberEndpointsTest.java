@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
-import dev.rafthttp.internal.server.ScriptedPeer.Response;
+import dev.rafthttp.internal.server.DialingPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.Response;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -33,7 +33,7 @@ class MemberEndpointsTest {
 
     @Test
     void shouldReportHealthAndTime() throws Exception {
-        Response response = ScriptedPeer.exchange(member, new Request("GET", Protocol.PROBING_PATH), new byte[0]);
+        Response response = DialingPeer.exchange(member, new Request("GET", Protocol.PROBING_PATH), new byte[0]);
 
         assertThat(response.status()).isEqualTo(200);
         assertThat(response.header("Content-Type")).isEqualTo("application/json");
@@ -52,11 +52,11 @@ class MemberEndpointsTest {
                 .without(Protocol.CLUSTER_ID)
                 .without(Protocol.SERVER_VERSION);
 
-        assertThat(ScriptedPeer.exchange(member, bare, new byte[0]).status()).isEqualTo(200);
+        assertThat(DialingPeer.exchange(member, bare, new byte[0]).status()).isEqualTo(200);
     }
 
     private Response get(String path) throws Exception {
-        return ScriptedPeer.exchange(member, new Request("GET", path), new byte[0]);
+        return DialingPeer.exchange(member, new Request("GET", path), new byte[0]);
     }
 
     @Test
@@ -108,7 +108,7 @@ class MemberEndpointsTest {
     @CsvSource({"GET, /", "GET, /v1/status", "POST, /v1/faults", "PUT, /v1/members/2", "GET, /healthz", "GET, /metrics"
     })
     void shouldSuggestApiPortForApiPaths(String method, String path) throws Exception {
-        try (ScriptedPeer client = new ScriptedPeer(member.url())) {
+        try (DialingPeer client = new DialingPeer(member.url())) {
             client.send(new Request(method, path).bytes());
             Response response = client.readResponse();
 
@@ -119,7 +119,7 @@ class MemberEndpointsTest {
 
     @Test
     void shouldRespondWithPlainText400ForMalformedRequest() throws Exception {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send("GET /version HTTP/1.1\r\n\r\n");
 
             Response response = peer.readResponse();
@@ -148,7 +148,7 @@ class MemberEndpointsTest {
     @MethodSource("wrongMethods")
     void shouldRejectOtherMethods(String method, String path, String allowed) throws Exception {
         Response response =
-                ScriptedPeer.exchange(member, new Request(method, path).with("X-Secret", "echoed"), new byte[0]);
+                DialingPeer.exchange(member, new Request(method, path).with("X-Secret", "echoed"), new byte[0]);
 
         assertThat(response.status()).isEqualTo(405);
         assertThat(response.header("Allow")).isEqualTo(allowed);

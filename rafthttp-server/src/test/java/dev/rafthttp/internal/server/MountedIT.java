@@ -10,8 +10,8 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
-import dev.rafthttp.internal.server.ScriptedPeer.Response;
+import dev.rafthttp.internal.server.DialingPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.Response;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.LogLines;
@@ -204,9 +204,9 @@ class MountedIT {
         assertThat(exchange(context(two, both), Request.post(vote.length), vote))
                 .isEqualTo("204");
 
-        try (ScriptedPeer stream = send(
+        try (DialingPeer stream = send(
                         context(two, both), Request.stream(StreamType.MESSAGE).without("Expect"));
-                ScriptedPeer post =
+                DialingPeer post =
                         send(context(two, both), Request.post(vote.length).with("Expect", "100-continue"))) {
             assertThat(stream.readHeaders().status()).isEqualTo(200);
             assertThat(post.readHeaders().status()).isEqualTo(100);
@@ -224,14 +224,14 @@ class MountedIT {
                 .newContext();
     }
 
-    private ScriptedPeer send(SSLContext as, Request request) throws IOException {
-        ScriptedPeer peer = new ScriptedPeer(as.getSocketFactory().createSocket(), url);
+    private DialingPeer send(SSLContext as, Request request) throws IOException {
+        DialingPeer peer = new DialingPeer(as.getSocketFactory().createSocket(), url);
         peer.send(request.with("Host", url.getHost()).bytes());
         return peer;
     }
 
     private String exchange(SSLContext as, Request request, byte[] body) throws IOException {
-        try (ScriptedPeer peer = send(as, request)) {
+        try (DialingPeer peer = send(as, request)) {
             peer.send(body);
             Response response = peer.readResponse();
             return (response.status() + " " + response.body()).strip();

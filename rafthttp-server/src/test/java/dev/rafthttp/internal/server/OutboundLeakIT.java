@@ -56,7 +56,7 @@ class OutboundLeakIT {
                 .setFrom(ReceivingMember.ID.value())
                 .setTo(ReceivingMember.PEER.value())
                 .build();
-        try (ScriptedPeer peer = ScriptedPeer.onPull(member, type)) {
+        try (DialingPeer peer = DialingPeer.onPull(member, type)) {
             Peer reader = Objects.requireNonNull(member.peers.get(ReceivingMember.PEER));
             // Wait for the stream to be attached, because the response headers arrive slightly earlier.
             await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1)).until(() -> reader.isAttached(type));
@@ -64,7 +64,7 @@ class OutboundLeakIT {
             switch (cycle % 3) {
                 case 0 -> peer.readBytes(1);
                 case 1 -> {
-                    try (ScriptedPeer newer = ScriptedPeer.onPull(member, type)) {
+                    try (DialingPeer newer = DialingPeer.onPull(member, type)) {
                         assertThat(peer.isAborted()).isTrue();
                         newer.readBytes(1);
                     }

@@ -11,8 +11,8 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
-import dev.rafthttp.internal.server.ScriptedPeer.Response;
+import dev.rafthttp.internal.server.DialingPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.Response;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -186,7 +186,7 @@ class PipelineServletTest {
             throws Exception {
         given.accept(member);
 
-        Response response = ScriptedPeer.exchange(member, request, body);
+        Response response = DialingPeer.exchange(member, request, body);
 
         assertThat(response.status()).isEqualTo(status);
         assertThat(response.body()).isEqualTo(expectedBody + "\n");
@@ -203,11 +203,11 @@ class PipelineServletTest {
             member.raft = message -> {
                 throw new RejectedExecutionException("closed");
             };
-            assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(503);
+            assertThat(DialingPeer.exchange(member, post(), BODY).status()).isEqualTo(503);
             member.raft = message -> {
                 throw new IllegalStateException("no leader");
             };
-            assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(500);
+            assertThat(DialingPeer.exchange(member, post(), BODY).status()).isEqualTo(500);
 
             assertThat(log.warnings()).singleElement().asString().contains("no leader");
         }
@@ -222,7 +222,7 @@ class PipelineServletTest {
                 .toByteArray();
         AtomicReference<List<StackTraceElement>> stack = new AtomicReference<>(List.of());
         member.raft = message -> stack.set(List.of(Thread.currentThread().getStackTrace()));
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(Request.post(body.length).bytes());
             peer.send(Arrays.copyOf(body, body.length - 1));
             // Wait until the server has buffered all but the last byte.
@@ -256,7 +256,7 @@ class PipelineServletTest {
     }
 
     private Response responseAfter(Request request, byte[] body, boolean isChunked) throws IOException {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(request.bytes());
             if (isChunked) {
                 peer.sendChunk(body);
@@ -276,7 +276,7 @@ class PipelineServletTest {
             body[i] = 0x3a;
         }
 
-        Response response = ScriptedPeer.exchange(member, Request.post(LIMIT), body);
+        Response response = DialingPeer.exchange(member, Request.post(LIMIT), body);
 
         assertThat(response.status()).isEqualTo(413);
         assertThat(member.processed).isEmpty();
@@ -292,23 +292,22 @@ class PipelineServletTest {
                 .toByteArray();
         member.received.charge(member.received.maxBytes());
 
-        Response response = ScriptedPeer.exchange(member, Request.post(body.length), body);
+        Response response = DialingPeer.exchange(member, Request.post(body.length), body);
 
         assertThat(response.status()).isEqualTo(503);
         assertThat(response.body()).isEqualTo("not enough memory for the raft message\n");
         // Small messages are still accepted.
-        assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(204);
+        assertThat(DialingPeer.exchange(member, post(), BODY).status()).isEqualTo(204);
 
         member.received.release(member.received.maxBytes());
-        assertThat(ScriptedPeer.exchange(member, Request.post(body.length), body)
-                        .status())
+        assertThat(DialingPeer.exchange(member, Request.post(body.length), body).status())
                 .isEqualTo(204);
         assertThat(member.received.usedBytes()).isZero();
     }
 
     @Test
     void shouldRespondWith204WhenRaftAccepts() throws Exception {
-        Response response = ScriptedPeer.exchange(member, post(), BODY);
+        Response response = DialingPeer.exchange(member, post(), BODY);
 
         assertThat(response.status()).isEqualTo(204);
         assertThat(response.header("X-Etcd-Cluster-ID")).isEqualTo("cafe");
@@ -320,8 +319,7 @@ class PipelineServletTest {
     void shouldAttributeForwardedMessageToForwardingPeer() throws Exception {
         byte[] body = forwarded(9);
 
-        assertThat(ScriptedPeer.exchange(member, Request.post(body.length), body)
-                        .status())
+        assertThat(DialingPeer.exchange(member, Request.post(body.length), body).status())
                 .isEqualTo(204);
         assertThat(member.processed).hasSize(1);
         assertThat(member.senders).containsExactly(ReceivingMember.PEER);
@@ -330,7 +328,7 @@ class PipelineServletTest {
     @Test
     void shouldCountRejectedMessageAndKeepConnection() throws Exception {
         byte[] misaddressed = to(9);
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(Request.post(misaddressed.length).bytes());
             peer.send(misaddressed);
             assertThat(peer.readResponse().status()).isEqualTo(412);
@@ -347,8 +345,8 @@ class PipelineServletTest {
     void shouldRejectRepeatWhileOriginalWaitsForRaft() throws Exception {
         Request post = post().with(Protocol.INCARNATION, "a").with(Protocol.SEQUENCE, "1");
         member.backpressure.holdWhen(message -> true);
-        try (ScriptedPeer original = new ScriptedPeer(member.url());
-                ScriptedPeer repeat = new ScriptedPeer(member.url())) {
+        try (DialingPeer original = new DialingPeer(member.url());
+                DialingPeer repeat = new DialingPeer(member.url())) {
             original.send(post.bytes());
             original.send(BODY);
             await().until(() -> member.backpressure.held() == 1);
@@ -369,7 +367,7 @@ class PipelineServletTest {
         Request post = Request.post(append.length).without(Protocol.SERVER_FROM);
         member.backpressure.holdWhen(message -> message.getType() == MessageType.MsgApp);
         for (int i = 1; i <= 16; i++) {
-            try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+            try (DialingPeer peer = new DialingPeer(member.url())) {
                 peer.send(post.bytes());
                 peer.send(append);
                 int sent = i;
@@ -377,18 +375,18 @@ class PipelineServletTest {
             }
         }
 
-        assertThat(ScriptedPeer.exchange(member, post, append).status()).isEqualTo(503);
-        assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(204);
+        assertThat(DialingPeer.exchange(member, post, append).status()).isEqualTo(503);
+        assertThat(DialingPeer.exchange(member, post(), BODY).status()).isEqualTo(204);
 
         member.backpressure.holdWhen(message -> false);
         member.backpressure.release();
-        assertThat(ScriptedPeer.exchange(member, post, append).status()).isEqualTo(204);
+        assertThat(DialingPeer.exchange(member, post, append).status()).isEqualTo(204);
     }
 
     @Test
     void shouldRespondOnlyAfterRaftAccepts() throws Exception {
         member.backpressure.holdWhen(message -> true);
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(post().bytes());
             peer.send(BODY);
             await().until(() -> member.backpressure.held() == 1);
@@ -406,10 +404,10 @@ class PipelineServletTest {
         byte[] body = VOTE.toBuilder().setFrom(unknown.value()).build().toByteArray();
         member.joining = isAllowed;
 
-        Response named = ScriptedPeer.exchange(
+        Response named = DialingPeer.exchange(
                 member, Request.post(body.length).with(Protocol.SERVER_FROM, unknown.toString()), body);
         Response unnamed =
-                ScriptedPeer.exchange(member, Request.post(body.length).without(Protocol.SERVER_FROM), body);
+                DialingPeer.exchange(member, Request.post(body.length).without(Protocol.SERVER_FROM), body);
 
         assertThat(member.introduced).containsOnly(Map.entry(unknown, "http://127.0.0.1:2380"));
         assertThat(member.processed).hasSize(isAllowed ? 2 : 0);
@@ -425,7 +423,7 @@ class PipelineServletTest {
                 .addEntries(Entry.newBuilder().setData(ByteString.copyFrom(new byte[LIMIT / 2])))
                 .build();
         byte[] body = large.toByteArray();
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(chunkedPost().bytes());
             for (int from = 0; from < body.length; from += 1000) {
                 peer.sendChunk(Arrays.copyOfRange(body, from, Math.min(body.length, from + 1000)));
@@ -438,7 +436,7 @@ class PipelineServletTest {
 
     @Test
     void shouldRejectChunkedBodyExceedingLimit() throws Exception {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(chunkedPost().bytes());
             peer.sendChunk(new byte[LIMIT]);
             peer.sendChunk(new byte[1]);
@@ -451,14 +449,14 @@ class PipelineServletTest {
     @Test
     void shouldRejectOversizedPostBefore100Continue() throws Exception {
         Response response =
-                ScriptedPeer.exchange(member, Request.post(LIMIT + 1).with("Expect", "100-continue"), new byte[0]);
+                DialingPeer.exchange(member, Request.post(LIMIT + 1).with("Expect", "100-continue"), new byte[0]);
 
         assertThat(response.status()).isEqualTo(413);
     }
 
     @Test
     void shouldRejectMalformedChunkedEncoding() throws Exception {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(chunkedPost().bytes());
             peer.sendChunk(BODY);
             peer.send("no chunk\r\n");
@@ -472,7 +470,7 @@ class PipelineServletTest {
 
     @Test
     void shouldDropMessageWhenSenderDisconnectsMidBody() throws Exception {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(Request.post(BODY.length + 1).bytes());
             peer.send(BODY);
             await().until(() -> member.connections() == 1);
@@ -487,7 +485,7 @@ class PipelineServletTest {
         member = new ReceivingMember();
         member.received.unauthenticatedRequests().open().reserve(member.received.maxBytes() / 2 - (1 << 20));
 
-        assertThat(ScriptedPeer.exchange(member, Request.post(2 << 20), BODY).status())
+        assertThat(DialingPeer.exchange(member, Request.post(2 << 20), BODY).status())
                 .isEqualTo(503);
     }
 
@@ -495,7 +493,7 @@ class PipelineServletTest {
     void shouldNotChargePeerQuotaForUnauthenticatedPost() throws Exception {
         member.close();
         member = new ReceivingMember();
-        try (ScriptedPeer client = new ScriptedPeer(member.url())) {
+        try (DialingPeer client = new DialingPeer(member.url())) {
             client.send(Request.post(2 << 20).bytes());
             client.send(new byte[1 << 20]);
 
@@ -515,17 +513,17 @@ class PipelineServletTest {
         long posts = 4 * Math.max(1, Runtime.getRuntime().maxMemory() / announced);
         member.close();
         member = new ReceivingMember(builder -> builder.maxMessageBytes(announced));
-        List<ScriptedPeer> slow = new ArrayList<>();
+        List<DialingPeer> slow = new ArrayList<>();
         try {
             for (int i = 0; i < posts; i++) {
-                ScriptedPeer peer = new ScriptedPeer(member.url());
+                DialingPeer peer = new DialingPeer(member.url());
                 slow.add(peer);
                 peer.send(Request.post(announced).bytes());
                 peer.send(BODY);
             }
-            assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(204);
+            assertThat(DialingPeer.exchange(member, post(), BODY).status()).isEqualTo(204);
         } finally {
-            for (ScriptedPeer peer : slow) {
+            for (DialingPeer peer : slow) {
                 peer.close();
             }
         }
@@ -535,19 +533,19 @@ class PipelineServletTest {
     void shouldNotBlockThreadsOnSlowBodies() throws Exception {
         member.close();
         member = new ReceivingMember(builder -> builder.access(new AccessLimits(4096, 1024, Duration.ofMinutes(1), 0)));
-        List<ScriptedPeer> slow = new ArrayList<>();
+        List<DialingPeer> slow = new ArrayList<>();
         try {
             // Open more posts than the pool has threads.
             for (int i = 0; i <= member.threads().getMaxThreads(); i++) {
-                ScriptedPeer peer = new ScriptedPeer(member.url());
+                DialingPeer peer = new DialingPeer(member.url());
                 slow.add(peer);
                 peer.send(post().bytes());
                 peer.send(Arrays.copyOf(BODY, 1));
             }
-            assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(204);
-            ScriptedPeer.onStream(member, StreamType.MESSAGE).close();
+            assertThat(DialingPeer.exchange(member, post(), BODY).status()).isEqualTo(204);
+            DialingPeer.onStream(member, StreamType.MESSAGE).close();
         } finally {
-            for (ScriptedPeer peer : slow) {
+            for (DialingPeer peer : slow) {
                 peer.close();
             }
         }
@@ -564,7 +562,7 @@ class PipelineServletTest {
         member = ReceivingMember.acceptingUnknownTypes(enabled);
         byte[] body = Frames.ofUnknownType().toByteArray();
 
-        Response response = ScriptedPeer.exchange(member, Request.post(body.length), body);
+        Response response = DialingPeer.exchange(member, Request.post(body.length), body);
 
         assertThat(response.status()).isEqualTo(enabled ? 204 : 400);
         assertThat(member.processed).hasSize(enabled ? 1 : 0);
@@ -572,7 +570,7 @@ class PipelineServletTest {
 
     @Test
     void shouldAcceptVersionWithVPrefix() throws Exception {
-        assertThat(ScriptedPeer.exchange(member, post().with(Protocol.SERVER_VERSION, "v3.8.0"), BODY)
+        assertThat(DialingPeer.exchange(member, post().with(Protocol.SERVER_VERSION, "v3.8.0"), BODY)
                         .status())
                 .isEqualTo(204);
     }

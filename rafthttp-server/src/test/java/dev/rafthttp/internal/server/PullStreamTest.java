@@ -18,9 +18,9 @@ import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
-import dev.rafthttp.internal.server.ScriptedPeer.Response;
-import dev.rafthttp.internal.server.ScriptedPeer.ResponseHeaders;
+import dev.rafthttp.internal.server.DialingPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.Response;
+import dev.rafthttp.internal.server.DialingPeer.ResponseHeaders;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -118,7 +118,7 @@ class PullStreamTest {
     @ParameterizedTest
     @EnumSource
     void shouldSendEtcdHeadersImmediately(StreamType type) throws Exception {
-        try (ScriptedPeer reader = new ScriptedPeer(member.url())) {
+        try (DialingPeer reader = new DialingPeer(member.url())) {
             reader.send(Request.pull(type).bytes());
 
             assertThat(reader.readHeaders())
@@ -148,7 +148,7 @@ class PullStreamTest {
         MemberId writer = new MemberId(GoldenStream.WRITER);
         try (ReceivingMember asEtcd =
                         new ReceivingMember(writer, reader, Dialect.ETCD, TransportHooks.NONE, builder -> builder);
-                ScriptedPeer peer = new ScriptedPeer(asEtcd.url())) {
+                DialingPeer peer = new DialingPeer(asEtcd.url())) {
             peer.send(Request.pull("/raft/stream/msgapp/" + reader)
                     .with("X-Raft-To", writer.toString())
                     .bytes());
@@ -174,7 +174,7 @@ class PullStreamTest {
                         && each.getType() != MessageType.MsgProp)
                 .toList();
         assertThat(golden).hasSizeGreaterThan(10);
-        try (ScriptedPeer reader = ScriptedPeer.onPull(member, StreamType.MESSAGE)) {
+        try (DialingPeer reader = DialingPeer.onPull(member, StreamType.MESSAGE)) {
             awaitAttached(StreamType.MESSAGE);
 
             golden.forEach(this::send);
@@ -192,7 +192,7 @@ class PullStreamTest {
         byte[] heartbeat = type == StreamType.MSGAPP
                 ? new byte[] {0}
                 : frames(message(MessageType.MsgHeartbeat).setFrom(0).setTo(0).build());
-        try (ScriptedPeer reader = ScriptedPeer.onPull(member, type)) {
+        try (DialingPeer reader = DialingPeer.onPull(member, type)) {
             for (int i = 0; i < 5; i++) {
                 byte[] read = reader.readBytes(type == StreamType.MSGAPP ? 1 : Long.BYTES);
                 if (type == StreamType.MSGAPP) {
@@ -210,13 +210,13 @@ class PullStreamTest {
 
     @Test
     void shouldAbortOldStreamWhenReplaced() throws Exception {
-        try (ScriptedPeer older = ScriptedPeer.onPull(member, StreamType.MESSAGE);
-                ScriptedPeer otherLane = ScriptedPeer.onPull(member, StreamType.MSGAPP)) {
+        try (DialingPeer older = DialingPeer.onPull(member, StreamType.MESSAGE);
+                DialingPeer otherLane = DialingPeer.onPull(member, StreamType.MSGAPP)) {
             awaitAttached(StreamType.MESSAGE);
             awaitAttached(StreamType.MSGAPP);
             send(heartbeat(1));
             assertThat(older.readBytes(frames(heartbeat(1)).length)).isEqualTo(frames(heartbeat(1)));
-            try (ScriptedPeer newer = ScriptedPeer.onPull(member, StreamType.MESSAGE)) {
+            try (DialingPeer newer = DialingPeer.onPull(member, StreamType.MESSAGE)) {
                 assertThat(older.isAborted()).isTrue();
                 awaitAttached(StreamType.MESSAGE);
 
@@ -232,7 +232,7 @@ class PullStreamTest {
     @Test
     void shouldStartNewStreamWithFullMessage() throws Exception {
         for (int stream = 0; stream < 2; stream++) {
-            try (ScriptedPeer reader = ScriptedPeer.onPull(member, StreamType.MSGAPP)) {
+            try (DialingPeer reader = DialingPeer.onPull(member, StreamType.MSGAPP)) {
                 awaitAttached(StreamType.MSGAPP);
                 send(app(1, 8));
                 send(app(2, 8));
@@ -255,7 +255,7 @@ class PullStreamTest {
         restart(builder -> builder.linkHeartbeatInterval(Duration.ofMillis(50))
                 .queue(100, 8L << 20)
                 .pullStreams(Duration.ofMillis(600), Duration.ofMillis(100)));
-        try (ScriptedPeer reader = ScriptedPeer.onPull(member, StreamType.MSGAPP)) {
+        try (DialingPeer reader = DialingPeer.onPull(member, StreamType.MSGAPP)) {
             awaitAttached(StreamType.MSGAPP);
             // Overflow the socket buffers and the queue.
             long index = 0;
@@ -294,8 +294,8 @@ class PullStreamTest {
 
     @Test
     void shouldAbortAndRejectStreamsWhenPeerIsRemoved() throws Exception {
-        try (ScriptedPeer messages = ScriptedPeer.onPull(member, StreamType.MESSAGE);
-                ScriptedPeer msgApps = ScriptedPeer.onPull(member, StreamType.MSGAPP)) {
+        try (DialingPeer messages = DialingPeer.onPull(member, StreamType.MESSAGE);
+                DialingPeer msgApps = DialingPeer.onPull(member, StreamType.MSGAPP)) {
             awaitAttached(StreamType.MESSAGE);
             awaitAttached(StreamType.MSGAPP);
 
@@ -304,7 +304,7 @@ class PullStreamTest {
             assertThat(messages.isAborted()).isTrue();
             assertThat(msgApps.isAborted()).isTrue();
         }
-        Response response = ScriptedPeer.exchange(member, Request.pull(StreamType.MESSAGE), new byte[0]);
+        Response response = DialingPeer.exchange(member, Request.pull(StreamType.MESSAGE), new byte[0]);
         assertThat(response.body()).isEqualTo("error sender not found\n");
         await().until(() -> member.connections() == 0);
     }
@@ -312,7 +312,7 @@ class PullStreamTest {
     @Test
     void shouldAbortStreamWhenPeerIsAlreadyClosed() throws Exception {
         peer().close();
-        try (ScriptedPeer reader = new ScriptedPeer(member.url())) {
+        try (DialingPeer reader = new DialingPeer(member.url())) {
             reader.send(Request.pull(StreamType.MESSAGE).bytes());
             assertThat(reader.readHeaders().status()).isEqualTo(200);
             assertThat(reader.isAborted()).isTrue();
@@ -321,8 +321,8 @@ class PullStreamTest {
 
     @Test
     void shouldAbortAllStreamsWhenServerCloses() throws Exception {
-        try (ScriptedPeer messages = ScriptedPeer.onPull(member, StreamType.MESSAGE);
-                ScriptedPeer msgApps = ScriptedPeer.onPull(member, StreamType.MSGAPP)) {
+        try (DialingPeer messages = DialingPeer.onPull(member, StreamType.MESSAGE);
+                DialingPeer msgApps = DialingPeer.onPull(member, StreamType.MSGAPP)) {
             awaitAttached(StreamType.MESSAGE);
             awaitAttached(StreamType.MSGAPP);
 
@@ -340,7 +340,7 @@ class PullStreamTest {
 
     @Test
     void shouldDetachWhenReaderDisconnects() throws Exception {
-        ScriptedPeer reader = ScriptedPeer.onPull(member, StreamType.MESSAGE);
+        DialingPeer reader = DialingPeer.onPull(member, StreamType.MESSAGE);
         awaitAttached(StreamType.MESSAGE);
         reader.close();
         await().until(() -> {
@@ -353,7 +353,7 @@ class PullStreamTest {
     @Test
     void shouldSendMessageLargerThanAllBuffers() throws Exception {
         Message large = app(7, 20 << 20);
-        try (ScriptedPeer reader = ScriptedPeer.onPull(member, StreamType.MSGAPP)) {
+        try (DialingPeer reader = DialingPeer.onPull(member, StreamType.MSGAPP)) {
             awaitAttached(StreamType.MSGAPP);
 
             send(large);
@@ -375,7 +375,7 @@ class PullStreamTest {
         member.servlets().addTo(context);
         server.setHandler(context);
         LifeCycle.start(server);
-        try (ScriptedPeer reader = new ScriptedPeer(URI.create("http://127.0.0.1:" + connector.getLocalPort()))) {
+        try (DialingPeer reader = new DialingPeer(URI.create("http://127.0.0.1:" + connector.getLocalPort()))) {
             reader.send(Request.pull(StreamType.MESSAGE).bytes());
             assertThat(reader.readHeaders().status()).isEqualTo(200);
             awaitAttached(StreamType.MESSAGE);

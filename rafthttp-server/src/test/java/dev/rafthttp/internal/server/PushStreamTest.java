@@ -8,8 +8,8 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
-import dev.rafthttp.internal.server.ScriptedPeer.ResponseHeaders;
+import dev.rafthttp.internal.server.DialingPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.ResponseHeaders;
 import dev.rafthttp.raftpb.Message;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -38,7 +38,7 @@ class PushStreamTest {
     @ParameterizedTest
     @EnumSource
     void shouldAcceptStreamAfter100Continue(StreamType type) throws Exception {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(Request.stream(type).bytes());
 
             assertThat(peer.readHeaders().status()).isEqualTo(100);
@@ -55,7 +55,7 @@ class PushStreamTest {
 
     @Test
     void shouldAcceptStreamWithoutExpectHeader() throws Exception {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(Request.stream(StreamType.MESSAGE).without("Expect").bytes());
 
             assertThat(peer.readHeaders().status()).isEqualTo(200);
@@ -67,7 +67,7 @@ class PushStreamTest {
     void shouldDeliverMessagesInOrder(StreamType type) throws Exception {
         Frames frames = new Frames(type);
         Message[] sent = IntStream.range(0, 1_000).mapToObj(frames::message).toArray(Message[]::new);
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, type)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, type)) {
             peer.sendChunk(frames.of(sent));
             peer.readAcksUpTo(sent.length);
         }
@@ -78,7 +78,7 @@ class PushStreamTest {
     void shouldReadFramesSentWithHeaders() throws Exception {
         Frames frames = new Frames(StreamType.MESSAGE);
         byte[] frame = frames.of(frames.message(7));
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             String headers = new String(Request.stream(StreamType.MESSAGE).bytes(), StandardCharsets.US_ASCII);
             peer.send(headers + Integer.toHexString(frame.length) + "\r\n"
                     + new String(frame, StandardCharsets.ISO_8859_1) + "\r\n");
@@ -91,7 +91,7 @@ class PushStreamTest {
     void shouldReassembleFramesFromSingleBytes() throws Exception {
         Frames frames = new Frames(StreamType.MSGAPP);
         byte[] bytes = frames.of(frames.message(1), frames.message(2));
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MSGAPP)) {
             for (byte each : bytes) {
                 peer.sendChunk(new byte[] {each});
             }
@@ -103,7 +103,7 @@ class PushStreamTest {
     @Test
     void shouldSendFinalAcknowledgementWhenBodyEnds() throws Exception {
         Frames frames = new Frames(StreamType.MESSAGE);
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(frames.of(frames.message(1), frames.message(2), frames.message(3)));
             peer.endBody();
 
@@ -113,13 +113,13 @@ class PushStreamTest {
 
     @Test
     void shouldKeepConnectionReusableAfterBodyEnds() throws Exception {
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(new Frames(StreamType.MESSAGE).linkHeartbeats(1));
             peer.endBody();
             peer.readToEndOfResponse();
             // Open a new stream. If the server still associated the old connection with a stream, this would close that
             // connection.
-            ScriptedPeer.onStream(member, StreamType.MESSAGE).close();
+            DialingPeer.onStream(member, StreamType.MESSAGE).close();
 
             peer.send(new Request("GET", Protocol.PROBING_PATH).bytes());
             assertThat(peer.readResponse().status()).isEqualTo(200);
@@ -130,7 +130,7 @@ class PushStreamTest {
     void shouldSkipRejectedMessagesAndKeepStream() throws Exception {
         Frames frames = new Frames(StreamType.MESSAGE);
         Message own = frames.message(3);
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(frames.of(
                     frames.message(1).toBuilder().setTo(9).build(),
                     frames.message(2).toBuilder().setFrom(9).build(),
@@ -150,9 +150,9 @@ class PushStreamTest {
         member.addPeer(other);
         Frames frames = new Frames(StreamType.MESSAGE);
         Frames apps = new Frames(StreamType.MSGAPP);
-        try (ScriptedPeer messages = ScriptedPeer.onStream(member, StreamType.MESSAGE);
-                ScriptedPeer msgApps = ScriptedPeer.onStream(member, StreamType.MSGAPP);
-                ScriptedPeer others = new ScriptedPeer(member.url())) {
+        try (DialingPeer messages = DialingPeer.onStream(member, StreamType.MESSAGE);
+                DialingPeer msgApps = DialingPeer.onStream(member, StreamType.MSGAPP);
+                DialingPeer others = new DialingPeer(member.url())) {
             others.send(Request.stream(StreamType.MESSAGE)
                     .with(Protocol.SERVER_FROM, other.toString())
                     .bytes());
@@ -174,7 +174,7 @@ class PushStreamTest {
         member.close();
         member = ReceivingMember.acceptingUnknownTypes(enabled);
         Frames frames = new Frames(StreamType.MESSAGE);
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(frames.of(Frames.ofUnknownType(), frames.message(2)));
             await().until(() -> member.processed.contains(frames.message(2)));
         }
@@ -185,7 +185,7 @@ class PushStreamTest {
 
     @Test
     void shouldAcceptVersionWithVPrefix() throws Exception {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(Request.stream(StreamType.MESSAGE)
                     .without("Expect")
                     .with(Protocol.SERVER_VERSION, "v3.8.0")

@@ -13,7 +13,7 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.http.ConnectorFactory;
 import dev.rafthttp.internal.jetty.TransportRuntime;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.testkit.FreeUrls;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -116,7 +116,7 @@ class RaftHttpServerTest {
 
     @Test
     void shouldAbortStreamsOnClose() throws Exception {
-        ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE);
+        DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE);
         member.close();
         assertThat(peer.isAborted()).isTrue();
         peer.close();
@@ -128,9 +128,9 @@ class RaftHttpServerTest {
         Frames frames = new Frames(StreamType.MESSAGE);
         Frames apps = new Frames(StreamType.MSGAPP);
         byte[] body = frames.message(1).toByteArray();
-        try (ScriptedPeer messages = ScriptedPeer.onStream(member, StreamType.MESSAGE);
-                ScriptedPeer msgApps = ScriptedPeer.onStream(member, StreamType.MSGAPP);
-                ScriptedPeer post = new ScriptedPeer(member.url())) {
+        try (DialingPeer messages = DialingPeer.onStream(member, StreamType.MESSAGE);
+                DialingPeer msgApps = DialingPeer.onStream(member, StreamType.MSGAPP);
+                DialingPeer post = new DialingPeer(member.url())) {
             messages.sendChunk(frames.of(frames.message(1)));
             msgApps.sendChunk(apps.of(apps.message(1)));
             post.send(Request.post(body.length).bytes());
@@ -157,7 +157,7 @@ class RaftHttpServerTest {
         try {
             URI url = URI.create("http://127.0.0.1:" + connector.getLocalPort());
             Frames frames = new Frames(StreamType.MSGAPP);
-            try (ScriptedPeer peer = new ScriptedPeer(url)) {
+            try (DialingPeer peer = new DialingPeer(url)) {
                 peer.send(Request.stream(StreamType.MSGAPP).bytes());
                 assertThat(peer.readHeaders().status()).isEqualTo(100);
                 assertThat(peer.readHeaders().status()).isEqualTo(200);

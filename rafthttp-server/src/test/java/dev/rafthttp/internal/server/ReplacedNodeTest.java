@@ -7,7 +7,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -37,7 +37,7 @@ class ReplacedNodeTest {
     private Path directory;
 
     private JettyRaftTransport transport;
-    private ScriptedPeer peer;
+    private DialingPeer peer;
 
     @BeforeEach
     void start() throws IOException {
@@ -60,7 +60,7 @@ class ReplacedNodeTest {
                 .build(raft);
         transport.addPeer(ReceivingMember.PEER, List.of(URI.create("http://127.0.0.1:1")));
         transport.start();
-        peer = new ScriptedPeer(transport.urls().get(0));
+        peer = new DialingPeer(transport.urls().get(0));
     }
 
     @AfterEach

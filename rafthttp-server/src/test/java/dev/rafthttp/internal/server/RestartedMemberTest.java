@@ -9,7 +9,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.transport.JettyRaftTransport;
@@ -38,7 +38,7 @@ class RestartedMemberTest {
         Request stream = Request.stream(StreamType.MESSAGE).without("Expect").with(Protocol.INCARNATION, "another");
         byte[] alive = new Frames(StreamType.MESSAGE).linkHeartbeats(1);
         try (JettyRaftTransport one = started(ReceivingMember.ID, raft, 0);
-                ScriptedPeer other = new ScriptedPeer(one.urls().get(0))) {
+                DialingPeer other = new DialingPeer(one.urls().get(0))) {
             one.addPeer(ReceivingMember.PEER, List.of(url));
             other.send(stream.bytes());
             assertThat(other.readHeaders().status()).isEqualTo(200);
@@ -51,7 +51,7 @@ class RestartedMemberTest {
                 await().until(() -> isClosed(other, alive));
                 await().until(() ->
                         two.status().peers().get(0).lanes().get(Lane.MESSAGE).attached());
-                try (ScriptedPeer again = new ScriptedPeer(one.urls().get(0))) {
+                try (DialingPeer again = new DialingPeer(one.urls().get(0))) {
                     again.send(stream.bytes());
                     assertThat(again.readHeaders().status()).isEqualTo(503);
                 }
@@ -61,7 +61,7 @@ class RestartedMemberTest {
         }
     }
 
-    private static boolean isClosed(ScriptedPeer peer, byte[] frame) throws IOException {
+    private static boolean isClosed(DialingPeer peer, byte[] frame) throws IOException {
         try {
             peer.sendChunk(frame);
             return false;

@@ -64,7 +64,7 @@ class SnapshotIdleTest {
                     .join();
             return RaftCallback.ACCEPTED;
         });
-        try (ScriptedPeer peer = new ScriptedPeer(url)) {
+        try (DialingPeer peer = new DialingPeer(url)) {
             peer.send(withLength(BODY.length).bytes());
             peer.send(BODY);
 
@@ -75,7 +75,7 @@ class SnapshotIdleTest {
     @Test
     void shouldDiscardSnapshotWhenSenderStalls() throws Exception {
         member.snapshots = new FileSnapshotStore(directory);
-        try (ScriptedPeer peer = new ScriptedPeer(url)) {
+        try (DialingPeer peer = new DialingPeer(url)) {
             peer.send(withLength(BODY.length).bytes());
             peer.send(Arrays.copyOf(BODY, BODY.length - 1));
 

@@ -19,8 +19,8 @@ import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
-import dev.rafthttp.internal.server.ScriptedPeer.Response;
+import dev.rafthttp.internal.server.DialingPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.Response;
 import dev.rafthttp.internal.server.connector.SnapshotSlots;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -107,11 +107,11 @@ class SnapshotServletTest {
             member.raft = message -> {
                 throw new RejectedExecutionException("closed");
             };
-            assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(503);
+            assertThat(DialingPeer.exchange(member, post(), BODY).status()).isEqualTo(503);
             member.raft = message -> {
                 throw new IllegalStateException("no leader");
             };
-            assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(500);
+            assertThat(DialingPeer.exchange(member, post(), BODY).status()).isEqualTo(500);
 
             assertThat(log.warnings()).singleElement().asString().contains("no leader");
         }
@@ -131,7 +131,7 @@ class SnapshotServletTest {
                 builder -> builder.maxMessageBytes(LIMIT));
         member.joining = true;
         member.snapshots = store;
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(chunked().with(Protocol.SERVER_FROM, "8e9e05c52164694d").bytes());
             for (int from = 0; from < golden.length; from += 32 << 10) {
                 peer.sendChunk(Arrays.copyOfRange(golden, from, Math.min(golden.length, from + (32 << 10))));
@@ -153,7 +153,7 @@ class SnapshotServletTest {
 
     @Test
     void shouldAcceptSnapshotWithContentLength() throws Exception {
-        Response response = ScriptedPeer.exchange(member, post(), BODY);
+        Response response = DialingPeer.exchange(member, post(), BODY);
 
         assertThat(response.status()).isEqualTo(204);
         assertThat(response.header(Protocol.CLUSTER_ID)).isEqualTo("cafe");
@@ -165,7 +165,7 @@ class SnapshotServletTest {
 
     @Test
     void shouldAcceptEmptySnapshotData() throws Exception {
-        Response response = ScriptedPeer.exchange(member, withLength(HEADER_BYTES), Arrays.copyOf(BODY, HEADER_BYTES));
+        Response response = DialingPeer.exchange(member, withLength(HEADER_BYTES), Arrays.copyOf(BODY, HEADER_BYTES));
 
         assertThat(response.status()).isEqualTo(204);
         assertThat(store.path(new Key(0, 6, 42))).isEmptyFile();
@@ -173,7 +173,7 @@ class SnapshotServletTest {
 
     @Test
     void shouldAcceptMultipleSnapshotsOnOneConnection() throws Exception {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             for (int i = 0; i < 3; i++) {
                 peer.send(post().bytes());
                 peer.send(BODY);
@@ -185,7 +185,7 @@ class SnapshotServletTest {
 
     @Test
     void shouldSend100ContinueWhenExpected() throws Exception {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(post().with("Expect", "100-continue").bytes());
             assertThat(peer.readHeaders().status()).isEqualTo(100);
             peer.send(BODY);
@@ -197,7 +197,7 @@ class SnapshotServletTest {
     void shouldCountAbandonedSnapshotsUntilRaftAcceptsThem() throws Exception {
         member.backpressure.holdWhen(message -> true);
         for (int i = 1; i <= SnapshotSlots.PER_SENDER; i++) {
-            try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+            try (DialingPeer peer = new DialingPeer(member.url())) {
                 peer.send(post().bytes());
                 peer.send(BODY);
                 int sent = i;
@@ -205,14 +205,14 @@ class SnapshotServletTest {
             }
         }
 
-        assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(503);
+        assertThat(DialingPeer.exchange(member, post(), BODY).status()).isEqualTo(503);
         member.backpressure.release();
     }
 
     @Test
     void shouldRespondOnlyAfterRaftAccepts() throws Exception {
         member.backpressure.holdWhen(message -> true);
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(post().bytes());
             peer.send(BODY);
             await().until(() -> member.backpressure.held() == 1);
@@ -368,7 +368,7 @@ class SnapshotServletTest {
             throws Exception {
         given.accept(member);
 
-        Response response = ScriptedPeer.exchange(member, request, body);
+        Response response = DialingPeer.exchange(member, request, body);
 
         assertThat(response.status()).isEqualTo(status);
         assertThat(response.body()).isEqualTo(expectedBody + "\n");
@@ -382,7 +382,7 @@ class SnapshotServletTest {
     void shouldCountAndDiscardMisaddressedSnapshot() throws Exception {
         byte[] body = body(snapshot(42).setTo(9).build(), SNAPSHOT_DATA);
 
-        ScriptedPeer.exchange(member, withLength(body.length), body);
+        DialingPeer.exchange(member, withLength(body.length), body);
 
         assertThat(member.dropped(Lane.PIPELINE)).containsExactly(Map.entry(DropReason.TO_MISMATCH, 1L));
         assertThat(member.snapshotOutcomes).isEmpty();
@@ -394,7 +394,7 @@ class SnapshotServletTest {
         Files.delete(directory);
         Files.createFile(directory);
 
-        Response response = ScriptedPeer.exchange(member, post(), BODY);
+        Response response = DialingPeer.exchange(member, post(), BODY);
 
         assertThat(response.status()).isEqualTo(500);
         assertThat(response.body()).startsWith("failed to save KV snapshot (").contains(directory.toString());
@@ -436,7 +436,7 @@ class SnapshotServletTest {
     @ParameterizedTest
     @MethodSource("truncations")
     void shouldDiscardTruncatedFixedLengthBody(int sent) throws Exception {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(post().bytes());
             peer.send(Arrays.copyOf(BODY, sent));
             await().until(() -> member.connections() == 1);
@@ -447,7 +447,7 @@ class SnapshotServletTest {
     @ParameterizedTest
     @MethodSource("truncations")
     void shouldDiscardBodyTruncatedBetweenChunks(int sent) throws Exception {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(chunked().bytes());
             if (sent > 0) {
                 peer.sendChunk(Arrays.copyOf(BODY, sent));
@@ -461,7 +461,7 @@ class SnapshotServletTest {
     @ParameterizedTest
     @ValueSource(strings = {"ff\r\nabc", "f", "5\r\nabcde", "5\r\nabcde\r\n0"})
     void shouldDiscardBodyTruncatedWithinChunk(String end) throws Exception {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(chunked().bytes());
             peer.sendChunk(BODY);
             peer.send(end);
@@ -472,7 +472,7 @@ class SnapshotServletTest {
 
     @Test
     void shouldRejectMalformedChunkedEncoding() throws Exception {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(chunked().bytes());
             peer.sendChunk(BODY);
             peer.send("no chunk\r\n");
@@ -486,7 +486,7 @@ class SnapshotServletTest {
     void shouldRejectAndCleanUpWhenDataExceedsQuota() throws Exception {
         member.snapshots = new FileSnapshotStore(directory, SNAPSHOT_DATA.length - 1);
 
-        Response response = ScriptedPeer.exchange(member, post(), BODY);
+        Response response = DialingPeer.exchange(member, post(), BODY);
 
         assertThat(response.status()).isEqualTo(500);
         assertThat(response.body()).startsWith("failed to save KV snapshot (").contains("more bytes needed");
@@ -495,8 +495,8 @@ class SnapshotServletTest {
 
     @Test
     void shouldKeepStoredSnapshotWhenDuplicateIsTruncated() throws Exception {
-        ScriptedPeer.exchange(member, post(), BODY);
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        DialingPeer.exchange(member, post(), BODY);
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(post().bytes());
             peer.send(Arrays.copyOf(BODY, HEADER_BYTES + 5));
         }
@@ -510,7 +510,7 @@ class SnapshotServletTest {
 
     @Test
     void shouldCloseIdleConnectionAfterRejection() throws Exception {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(chunked().with(Protocol.CLUSTER_ID, "beef").bytes());
             assertThat(peer.readResponse().status()).isEqualTo(412);
 
@@ -520,29 +520,29 @@ class SnapshotServletTest {
 
     @Test
     void shouldRejectSnapshotAbovePerSenderLimit() throws Exception {
-        List<ScriptedPeer> slow = new ArrayList<>();
+        List<DialingPeer> slow = new ArrayList<>();
         try {
             for (int i = 0; i < SnapshotSlots.PER_SENDER; i++) {
-                ScriptedPeer peer = new ScriptedPeer(member.url());
+                DialingPeer peer = new DialingPeer(member.url());
                 slow.add(peer);
                 peer.send(post().bytes());
                 peer.send(Arrays.copyOf(BODY, HEADER_BYTES));
             }
             await().until(() -> stored().size() == SnapshotSlots.PER_SENDER);
 
-            Response response = ScriptedPeer.exchange(member, post(), BODY);
+            Response response = DialingPeer.exchange(member, post(), BODY);
             assertThat(response.status()).isEqualTo(503);
             assertThat(response.body()).isEqualTo("too many snapshots are being received\n");
             byte[] vote = Frames.message(MessageType.MsgVote, 7).toByteArray();
-            assertThat(ScriptedPeer.exchange(member, Request.post(vote.length), vote)
+            assertThat(DialingPeer.exchange(member, Request.post(vote.length), vote)
                             .status())
                     .isEqualTo(204);
         } finally {
-            for (ScriptedPeer peer : slow) {
+            for (DialingPeer peer : slow) {
                 peer.close();
             }
         }
-        await().until(() -> ScriptedPeer.exchange(member, post(), BODY).status() == 204);
+        await().until(() -> DialingPeer.exchange(member, post(), BODY).status() == 204);
     }
 
     /** The declared lengths far exceed the test JVM's heap. */
@@ -550,18 +550,18 @@ class SnapshotServletTest {
     void shouldReserveMemoryOnlyForReceivedBytes() throws Exception {
         member.close();
         member = new ReceivingMember(builder -> builder.maxMessageBytes(1 << 30));
-        List<ScriptedPeer> slow = new ArrayList<>();
+        List<DialingPeer> slow = new ArrayList<>();
         try {
             for (int i = 1; i < SnapshotSlots.PER_SENDER; i++) {
-                ScriptedPeer peer = new ScriptedPeer(member.url());
+                DialingPeer peer = new DialingPeer(member.url());
                 slow.add(peer);
                 peer.send(chunked().bytes());
                 peer.sendChunk(HexFormat.of().parseHex("0000000040000000" + "1007"));
             }
             member.snapshots = store;
-            assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(204);
+            assertThat(DialingPeer.exchange(member, post(), BODY).status()).isEqualTo(204);
         } finally {
-            for (ScriptedPeer peer : slow) {
+            for (DialingPeer peer : slow) {
                 peer.close();
             }
         }
@@ -574,7 +574,7 @@ class SnapshotServletTest {
                 .build();
         byte[] body = body(large, SNAPSHOT_DATA);
 
-        assertThat(ScriptedPeer.exchange(member, withLength(body.length), body).status())
+        assertThat(DialingPeer.exchange(member, withLength(body.length), body).status())
                 .isEqualTo(204);
 
         assertThat(member.processed).containsExactly(large);

@@ -7,8 +7,8 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
-import dev.rafthttp.internal.server.ScriptedPeer.Response;
+import dev.rafthttp.internal.server.DialingPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.Response;
 import dev.rafthttp.testkit.LogLines;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -52,9 +52,9 @@ class StreamEndIT {
     @Test
     void shouldAbortOldStreamWhenReplaced() throws Exception {
         Frames frames = new Frames(StreamType.MESSAGE);
-        try (ScriptedPeer older = ScriptedPeer.onStream(member, StreamType.MESSAGE);
-                ScriptedPeer otherLane = ScriptedPeer.onStream(member, StreamType.MSGAPP);
-                ScriptedPeer newer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+        try (DialingPeer older = DialingPeer.onStream(member, StreamType.MESSAGE);
+                DialingPeer otherLane = DialingPeer.onStream(member, StreamType.MSGAPP);
+                DialingPeer newer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
             assertThat(older.isAborted()).isTrue();
 
             newer.sendChunk(frames.of(frames.message(1)));
@@ -68,10 +68,10 @@ class StreamEndIT {
     void shouldAbortReplacedStreamDuringBackpressure() throws Exception {
         blockMessage(1);
         Frames frames = new Frames(StreamType.MESSAGE);
-        try (ScriptedPeer older = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+        try (DialingPeer older = DialingPeer.onStream(member, StreamType.MESSAGE)) {
             older.sendChunk(frames.of(frames.message(1), frames.message(2)));
             awaitHeld();
-            try (ScriptedPeer newer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+            try (DialingPeer newer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
                 assertThat(older.isAborted()).isTrue();
                 newer.sendChunk(frames.of(frames.message(3)));
                 assertThat(member.processed).isEmpty();
@@ -88,11 +88,11 @@ class StreamEndIT {
         restart(builder -> QUICK.apply(builder).streamTimeout(Duration.ofMinutes(1)));
         blockMessage(1);
         Frames frames = new Frames(StreamType.MESSAGE);
-        try (ScriptedPeer first = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+        try (DialingPeer first = DialingPeer.onStream(member, StreamType.MESSAGE)) {
             first.sendChunk(frames.of(frames.message(1)));
             awaitHeld();
             for (int i = 0; i < 5; i++) {
-                try (ScriptedPeer next = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+                try (DialingPeer next = DialingPeer.onStream(member, StreamType.MESSAGE)) {
                     next.sendChunk(frames.of(frames.message(2)));
                 }
             }
@@ -104,7 +104,7 @@ class StreamEndIT {
     @Test
     void shouldAbortSilentStream() throws Exception {
         restart(QUICK);
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(new Frames(StreamType.MESSAGE).linkHeartbeats(1));
             assertThat(peer.isAborted()).isTrue();
         }
@@ -115,7 +115,7 @@ class StreamEndIT {
         restart(QUICK);
         Frames frames = new Frames(StreamType.MESSAGE);
         byte[] frame = frames.of(frames.message(1));
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(Arrays.copyOf(frame, frame.length - 1));
             assertThat(peer.isAborted()).isTrue();
         }
@@ -127,7 +127,7 @@ class StreamEndIT {
         restart(QUICK);
         Frames frames = new Frames(StreamType.MSGAPP);
         long end = System.nanoTime() + LONGER_NANOS;
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MSGAPP)) {
             while (System.nanoTime() < end) {
                 peer.sendChunk(frames.linkHeartbeats(1));
                 assertThat(peer.readAck()).isZero();
@@ -142,7 +142,7 @@ class StreamEndIT {
         restart(QUICK);
         blockMessage(1);
         Frames frames = new Frames(StreamType.MSGAPP);
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MSGAPP)) {
             peer.sendChunk(frames.of(frames.message(1)));
             awaitHeld();
             long end = System.nanoTime() + LONGER_NANOS;
@@ -169,7 +169,7 @@ class StreamEndIT {
                         .put((byte) 0xff)
                         .array();
         try (LogLines log = LogLines.named("dev.rafthttp.internal.health.PeerLog");
-                ScriptedPeer peer = ScriptedPeer.onStream(member, type)) {
+                DialingPeer peer = DialingPeer.onStream(member, type)) {
             peer.sendChunk(frame);
             peer.sendChunk(corrupt);
 
@@ -186,11 +186,11 @@ class StreamEndIT {
     @Test
     void shouldAcceptNewStreamAfterCorruptStream() throws Exception {
         Frames frames = new Frames(StreamType.MSGAPP);
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MSGAPP)) {
             peer.sendChunk(new byte[] {9});
             assertThat(peer.isAborted()).isTrue();
         }
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MSGAPP)) {
             peer.sendChunk(frames.of(frames.message(1)));
             peer.readAcksUpTo(1);
         }
@@ -199,7 +199,7 @@ class StreamEndIT {
     @Test
     void shouldAbortStreamWhenFrameExceedsLimit() throws Exception {
         restart(builder -> builder.maxMessageBytes(1 << 10));
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(ByteBuffer.allocate(Long.BYTES).putLong(1 << 20).array());
             assertThat(peer.isAborted()).isTrue();
         }
@@ -208,7 +208,7 @@ class StreamEndIT {
 
     @Test
     void shouldAbortStreamEndingMidFrame() throws Exception {
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(new byte[] {0, 0, 0});
             peer.endBody();
             assertThat(peer.isAborted()).isTrue();
@@ -218,7 +218,7 @@ class StreamEndIT {
 
     @Test
     void shouldAbortStreamWithMalformedChunkedEncoding() throws Exception {
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
             peer.send("no chunk\r\n");
             assertThat(peer.isAborted()).isTrue();
         }
@@ -226,14 +226,14 @@ class StreamEndIT {
 
     @Test
     void shouldAbortAndRejectStreamsWhenPeerIsRemoved() throws Exception {
-        try (ScriptedPeer messages = ScriptedPeer.onStream(member, StreamType.MESSAGE);
-                ScriptedPeer msgApps = ScriptedPeer.onStream(member, StreamType.MSGAPP)) {
+        try (DialingPeer messages = DialingPeer.onStream(member, StreamType.MESSAGE);
+                DialingPeer msgApps = DialingPeer.onStream(member, StreamType.MSGAPP)) {
             member.removePeer(ReceivingMember.PEER);
 
             assertThat(messages.isAborted()).isTrue();
             assertThat(msgApps.isAborted()).isTrue();
         }
-        Response response = ScriptedPeer.exchange(member, Request.stream(StreamType.MESSAGE), new byte[0]);
+        Response response = DialingPeer.exchange(member, Request.stream(StreamType.MESSAGE), new byte[0]);
         assertThat(response.body()).isEqualTo(RejectionReason.SENDER_NOT_FOUND.text() + "\n");
     }
 
@@ -241,7 +241,7 @@ class StreamEndIT {
     void shouldAbortStreamOfRemovedPeerDuringBackpressure() throws Exception {
         blockMessage(1);
         Frames frames = new Frames(StreamType.MESSAGE);
-        try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
+        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(frames.of(frames.message(1), frames.message(2)));
             awaitHeld();
 
@@ -257,7 +257,7 @@ class StreamEndIT {
     @Test
     void shouldRejectStreamWhenPeerIsAlreadyClosed() throws Exception {
         member.peers.get(ReceivingMember.PEER).close();
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(Request.stream(StreamType.MESSAGE).bytes());
             assertThat(peer.readHeaders().status()).isEqualTo(404);
         }

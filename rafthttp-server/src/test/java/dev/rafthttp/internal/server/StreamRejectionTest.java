@@ -8,8 +8,8 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
-import dev.rafthttp.internal.server.ScriptedPeer.Response;
+import dev.rafthttp.internal.server.DialingPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.Response;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -187,7 +187,7 @@ class StreamRejectionTest {
             throws Exception {
         given.accept(member);
 
-        Response response = ScriptedPeer.exchange(member, request, NO_BODY);
+        Response response = DialingPeer.exchange(member, request, NO_BODY);
 
         assertThat(response.status()).isEqualTo(status);
         assertThat(response.body()).isEqualTo(body + "\n");
@@ -201,12 +201,12 @@ class StreamRejectionTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource({"pushCheckOrder", "pullCheckOrder"})
     void shouldValidateRequestInSameOrderAsEtcd(String what, Request request, String body) throws Exception {
-        assertThat(ScriptedPeer.exchange(member, request, NO_BODY).body()).isEqualTo(body + "\n");
+        assertThat(DialingPeer.exchange(member, request, NO_BODY).body()).isEqualTo(body + "\n");
     }
 
     @Test
     void shouldRegisterUnknownPushSenderAsRemote() throws Exception {
-        ScriptedPeer.exchange(member, push().with(Protocol.SERVER_FROM, "77"), NO_BODY);
+        DialingPeer.exchange(member, push().with(Protocol.SERVER_FROM, "77"), NO_BODY);
 
         assertThat(member.introduced).containsOnly(Map.entry(new MemberId(0x77), "http://127.0.0.1:2380"));
     }
@@ -214,14 +214,14 @@ class StreamRejectionTest {
     @ParameterizedTest
     @ValueSource(strings = {"", ",", "http://", "ftp://a:1", "not a URL", "http://a:1,,http://b:1", "http://a:1/path"})
     void shouldNotRegisterRemoteWithInvalidUrls(String urls) throws Exception {
-        ScriptedPeer.exchange(member, push().with(Protocol.SERVER_FROM, "77").with(Protocol.PEER_URLS, urls), NO_BODY);
+        DialingPeer.exchange(member, push().with(Protocol.SERVER_FROM, "77").with(Protocol.PEER_URLS, urls), NO_BODY);
 
         assertThat(member.introduced).isEmpty();
     }
 
     @Test
     void shouldRegisterUnknownPullSenderAsRemote() throws Exception {
-        ScriptedPeer.exchange(member, Request.pull("/raft/stream/msgapp/77"), NO_BODY);
+        DialingPeer.exchange(member, Request.pull("/raft/stream/msgapp/77"), NO_BODY);
 
         assertThat(member.introduced).containsOnly(Map.entry(new MemberId(0x77), "http://127.0.0.1:2380"));
     }
@@ -230,7 +230,7 @@ class StreamRejectionTest {
     @ValueSource(strings = {"2", "02", "0000000000000002", "2?x=1"})
     void shouldAcceptAllEtcdIdFormats(String id) throws Exception {
         try (ReceivingMember etcdMember = etcdMember();
-                ScriptedPeer peer = new ScriptedPeer(etcdMember.url())) {
+                DialingPeer peer = new DialingPeer(etcdMember.url())) {
             peer.send(Request.pull(Protocol.PULL_MSGAPP_PATH + "/" + id).bytes());
 
             assertThat(peer.readHeaders().status()).isEqualTo(200);
@@ -240,7 +240,7 @@ class StreamRejectionTest {
     @Test
     void shouldRejectPushStreamFromEtcdDialectPeer() throws Exception {
         try (ReceivingMember etcdMember = etcdMember()) {
-            Response response = ScriptedPeer.exchange(etcdMember, push(), NO_BODY);
+            Response response = DialingPeer.exchange(etcdMember, push(), NO_BODY);
 
             assertThat(response.status()).isEqualTo(412);
             assertThat(response.body()).isEqualTo("dialect mismatch\n");
@@ -254,7 +254,7 @@ class StreamRejectionTest {
 
     @Test
     void shouldNotRegisterRemoteFromAnotherCluster() throws Exception {
-        ScriptedPeer.exchange(
+        DialingPeer.exchange(
                 member, push().with(Protocol.SERVER_FROM, "77").with(Protocol.CLUSTER_ID, "beef"), NO_BODY);
 
         assertThat(member.introduced).isEmpty();
@@ -262,7 +262,7 @@ class StreamRejectionTest {
 
     @Test
     void shouldAcceptStreamWhenOnlyPatchVersionsDiffer() throws Exception {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(push().with(Protocol.MIN_CLUSTER_VERSION, "3.6.9")
                     .with(Protocol.SERVER_VERSION, "3.0.0-rc.1")
                     .bytes());

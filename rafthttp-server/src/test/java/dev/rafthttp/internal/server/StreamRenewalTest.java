@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
-import dev.rafthttp.internal.server.ScriptedPeer.ResponseHeaders;
+import dev.rafthttp.internal.server.DialingPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.ResponseHeaders;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -24,15 +24,15 @@ class StreamRenewalTest {
         member.close();
     }
 
-    private ScriptedPeer openCurrent() throws IOException {
-        ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE);
+    private DialingPeer openCurrent() throws IOException {
+        DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE);
         peer.sendChunk(frames.of(frames.message(1)));
         peer.readAcksUpTo(1);
         return peer;
     }
 
-    private ScriptedPeer openStandby() throws IOException {
-        ScriptedPeer peer = new ScriptedPeer(member.url());
+    private DialingPeer openStandby() throws IOException {
+        DialingPeer peer = new DialingPeer(member.url());
         peer.send(Request.stream(StreamType.MESSAGE)
                 .with(Protocol.EXTENSIONS, Protocol.STANDBY)
                 .bytes());
@@ -45,8 +45,8 @@ class StreamRenewalTest {
 
     @Test
     void shouldUseStandbyStreamAfterCurrentStreamEnds() throws IOException {
-        try (ScriptedPeer current = openCurrent();
-                ScriptedPeer standby = openStandby()) {
+        try (DialingPeer current = openCurrent();
+                DialingPeer standby = openStandby()) {
             current.sendChunk(frames.of(frames.message(2)));
             current.readAcksUpTo(2);
             current.endBody();
@@ -59,8 +59,8 @@ class StreamRenewalTest {
 
     @Test
     void shouldCloseOnlyStandbyStreamWhenItCarriesMessage() throws IOException {
-        try (ScriptedPeer current = openCurrent();
-                ScriptedPeer standby = openStandby()) {
+        try (DialingPeer current = openCurrent();
+                DialingPeer standby = openStandby()) {
             standby.sendChunk(frames.of(frames.message(3)));
             assertThat(standby.isAborted()).isTrue();
 
@@ -71,9 +71,9 @@ class StreamRenewalTest {
 
     @Test
     void shouldCloseStandbyStreamWhenReplacedOrCurrentStreamFails() throws IOException {
-        try (ScriptedPeer current = openCurrent();
-                ScriptedPeer first = openStandby();
-                ScriptedPeer second = openStandby()) {
+        try (DialingPeer current = openCurrent();
+                DialingPeer first = openStandby();
+                DialingPeer second = openStandby()) {
             assertThat(first.isAborted()).isTrue();
 
             current.sendChunk(new byte[1]);
@@ -93,7 +93,7 @@ class StreamRenewalTest {
         "X-Rafthttp-Incarnation,"
     })
     void shouldReportProxiedStream(String header, @Nullable String proxied) throws IOException {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(Request.stream(StreamType.MESSAGE)
                     .without("Expect")
                     .with(header, "a")
@@ -105,7 +105,7 @@ class StreamRenewalTest {
 
     @Test
     void shouldOmit100ContinueForHaproxy() throws IOException {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(Request.stream(StreamType.MESSAGE)
                     .with("x-rafthttp-incarnation", "a")
                     .bytes());

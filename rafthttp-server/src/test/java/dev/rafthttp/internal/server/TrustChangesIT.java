@@ -10,7 +10,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.FileSnapshotStore;
@@ -90,8 +90,8 @@ class TrustChangesIT {
         }
     }
 
-    private ScriptedPeer send(PeerTls as, Request request) throws IOException {
-        ScriptedPeer peer = new ScriptedPeer(
+    private DialingPeer send(PeerTls as, Request request) throws IOException {
+        DialingPeer peer = new DialingPeer(
                 TlsMaterial.load(as).newContext().getSocketFactory().createSocket(), url());
         peer.send(request.bytes());
         return peer;
@@ -108,14 +108,14 @@ class TrustChangesIT {
         Request stream = dialect == Dialect.PUSH
                 ? Request.stream(StreamType.MESSAGE).without("Expect")
                 : Request.pull(StreamType.MESSAGE);
-        try (ScriptedPeer before = send(old, stream.with(Protocol.INCARNATION, "old"))) {
+        try (DialingPeer before = send(old, stream.with(Protocol.INCARNATION, "old"))) {
             assertThat(before.readHeaders().status()).isEqualTo(200);
 
             apply(Change.MOVED);
 
             assertThat(before.isAborted()).isTrue();
-            try (ScriptedPeer again = send(old, stream);
-                    ScriptedPeer moved =
+            try (DialingPeer again = send(old, stream);
+                    DialingPeer moved =
                             send(ca.mutual(directory, "new", "127.0.0.1"), stream.with(Protocol.INCARNATION, "new"))) {
                 assertThat(again.readHeaders().status()).isEqualTo(412);
                 assertThat(moved.readHeaders().status()).isEqualTo(200);
@@ -132,7 +132,7 @@ class TrustChangesIT {
     })
     void shouldRejectPostWhenMembershipChangesMidBody(Change change, int status) throws Exception {
         start(Dialect.PUSH);
-        try (ScriptedPeer peer = send(old, Request.post(VOTE.length).with("Expect", "100-continue"))) {
+        try (DialingPeer peer = send(old, Request.post(VOTE.length).with("Expect", "100-continue"))) {
             assertThat(peer.readHeaders().status()).isEqualTo(100);
 
             apply(change);
@@ -147,7 +147,7 @@ class TrustChangesIT {
     @EnumSource
     void shouldRejectSnapshotWhenMembershipChangesMidBody(Change change) throws Exception {
         start(Dialect.PUSH);
-        try (ScriptedPeer peer = send(old, SnapshotPosts.chunked())) {
+        try (DialingPeer peer = send(old, SnapshotPosts.chunked())) {
             peer.sendChunk(SnapshotPosts.body(SnapshotPosts.MESSAGE, new byte[100]));
             await().until(() -> !transport.status().peers().get(0).snapshots().isEmpty());
 
@@ -162,7 +162,7 @@ class TrustChangesIT {
     @Test
     void shouldRejectBatchesAndEchoWhenCertificateNoLongerMatches() throws Exception {
         start(Dialect.PUSH);
-        try (ScriptedPeer peer = send(old, Request.firstBatch())) {
+        try (DialingPeer peer = send(old, Request.firstBatch())) {
             assertThat(peer.readResponse().status()).isEqualTo(204);
         }
 
@@ -170,7 +170,7 @@ class TrustChangesIT {
 
         for (Request request :
                 List.of(Request.batch(0, 0), Request.firstBatch(), Request.stream(Protocol.PUSH_MESSAGE_PATH))) {
-            try (ScriptedPeer peer = send(old, request)) {
+            try (DialingPeer peer = send(old, request)) {
                 assertThat(peer.readResponse().body()).startsWith("certificate belongs to another member");
             }
         }
@@ -190,7 +190,7 @@ class TrustChangesIT {
         SSLSocket socket = (SSLSocket) as.getSocketFactory().createSocket();
         socket.setEnabledProtocols(new String[] {protocol});
         long created = 0;
-        try (ScriptedPeer peer = new ScriptedPeer(socket, url())) {
+        try (DialingPeer peer = new DialingPeer(socket, url())) {
             socket.startHandshake();
             created = socket.getSession().getCreationTime();
             peer.send(new Request("GET", Protocol.PROBING_PATH)

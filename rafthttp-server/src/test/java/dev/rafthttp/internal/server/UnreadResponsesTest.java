@@ -8,7 +8,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
@@ -44,7 +44,7 @@ class UnreadResponsesTest {
     private final CompletableFuture<AbstractEndPoint> unread = new CompletableFuture<>();
     private ReceivingMember member;
     private URI url;
-    private ScriptedPeer client;
+    private DialingPeer client;
 
     private void start(Dialect dialect) throws Exception {
         member = new ReceivingMember(
@@ -75,7 +75,7 @@ class UnreadResponsesTest {
         url = URI.create("http://127.0.0.1:" + connector.getLocalPort());
         Socket socket = new Socket();
         socket.setReceiveBufferSize(1024);
-        client = new ScriptedPeer(socket, url);
+        client = new DialingPeer(socket, url);
     }
 
     @AfterEach
@@ -160,7 +160,7 @@ class UnreadResponsesTest {
         Message heartbeat = Frames.message(MessageType.MsgHeartbeat, 1).toBuilder()
                 .setFrom(other.value())
                 .build();
-        try (ScriptedPeer peer = new ScriptedPeer(url)) {
+        try (DialingPeer peer = new DialingPeer(url)) {
             peer.send(Request.post(heartbeat.getSerializedSize())
                     .with(Protocol.SERVER_FROM, other.toString())
                     .bytes());

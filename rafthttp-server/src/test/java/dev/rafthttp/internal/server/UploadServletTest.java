@@ -12,7 +12,7 @@ import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.ScriptedPeer.Request;
+import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.FileSnapshotStore;
@@ -46,7 +46,7 @@ class UploadServletTest {
     private final JettyRaftTransport member;
 
     @AutoClose
-    private final ScriptedPeer peer;
+    private final DialingPeer peer;
 
     private final String location;
 
@@ -62,7 +62,7 @@ class UploadServletTest {
         budget = TransportInternals.of(member).runtime().environment().memory().requests();
         member.addPeer(ReceivingMember.PEER, List.of(URI.create("http://127.0.0.1:9")));
         member.start();
-        peer = new ScriptedPeer(member.urls().get(0));
+        peer = new DialingPeer(member.urls().get(0));
         // Retry, because a busy member responds with 202 before it has created the upload.
         location = Objects.requireNonNull(await().until(this::offer, Objects::nonNull));
     }
@@ -128,7 +128,7 @@ class UploadServletTest {
         member.addPeer(greedy, List.of(URI.create("http://127.0.0.1:9")));
         Quota share = peer(greedy).unauthenticatedRequests();
         try (Quota.Charge held = share.open();
-                ScriptedPeer other = new ScriptedPeer(member.urls().get(0))) {
+                DialingPeer other = new DialingPeer(member.urls().get(0))) {
             held.reserve(share.maxBytes() - Quota.FREE_BYTES);
             Request offer = request("POST", Protocol.UPLOADS_PATH)
                     .with(Protocol.SERVER_FROM, "3")

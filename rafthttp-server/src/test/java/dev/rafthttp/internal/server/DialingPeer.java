@@ -20,19 +20,19 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** A raw-socket HTTP client that lets tests control every byte that a peer sends. */
-final class ScriptedPeer implements AutoCloseable {
+final class DialingPeer implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final Socket socket;
     private final InputStream in;
     private ByteBuffer chunk = ByteBuffer.allocate(0);
 
-    ScriptedPeer(URI url) throws IOException {
+    DialingPeer(URI url) throws IOException {
         this(new Socket(), url);
     }
 
     /** @param socket an unconnected socket */
-    ScriptedPeer(Socket socket, URI url) throws IOException {
+    DialingPeer(Socket socket, URI url) throws IOException {
         this.socket = socket;
         socket.setSoTimeout((int) TIMEOUT.toMillis());
         socket.setTcpNoDelay(true);
@@ -128,8 +128,8 @@ final class ScriptedPeer implements AutoCloseable {
     }
 
     /** Opens a push stream and asserts that it is accepted. */
-    static ScriptedPeer onStream(ReceivingMember member, StreamType type) throws IOException {
-        ScriptedPeer peer = new ScriptedPeer(member.url());
+    static DialingPeer onStream(ReceivingMember member, StreamType type) throws IOException {
+        DialingPeer peer = new DialingPeer(member.url());
         peer.send(Request.stream(type).bytes());
         expectStatus(peer.readHeaders(), 100);
         expectStatus(peer.readHeaders(), 200);
@@ -137,8 +137,8 @@ final class ScriptedPeer implements AutoCloseable {
     }
 
     /** Opens a pull stream and asserts that it is accepted. */
-    static ScriptedPeer onPull(ReceivingMember member, StreamType type) throws IOException {
-        ScriptedPeer peer = new ScriptedPeer(member.url());
+    static DialingPeer onPull(ReceivingMember member, StreamType type) throws IOException {
+        DialingPeer peer = new DialingPeer(member.url());
         peer.send(Request.pull(type).bytes());
         expectStatus(peer.readHeaders(), 200);
         return peer;
@@ -152,7 +152,7 @@ final class ScriptedPeer implements AutoCloseable {
 
     /** Sends one request and reads its response. */
     static Response exchange(ReceivingMember member, Request request, byte[] body) throws IOException {
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+        try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(request.bytes());
             peer.send(body);
             return peer.readResponse();
