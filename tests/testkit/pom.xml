@@ -22,6 +22,12 @@
 
   <dependencies>
     <dependency>
+      <!-- Only for NodeSocket, whose users already depend on the protocol. -->
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-session-protocol</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>

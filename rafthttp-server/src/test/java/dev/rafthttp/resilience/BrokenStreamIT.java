@@ -10,6 +10,7 @@ import dev.rafthttp.PeerStatus;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.TcpProxy;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -63,7 +64,7 @@ class BrokenStreamIT {
                 TestMember sender =
                         new TestMember(SENDER, (lane, message) -> {}, builder -> builder.peerDialect(dialect));
                 // Place the TCP proxy in front of the member that accepts the streams.
-                TcpLink link = new TcpLink(isPush ? receiver.url() : sender.url())) {
+                TcpProxy link = new TcpProxy(isPush ? receiver.url() : sender.url())) {
             receiver.addPeer(sender, isPush ? sender.url() : link.url());
             sender.addPeer(receiver, isPush ? link.url() : receiver.url());
             await().until(() ->

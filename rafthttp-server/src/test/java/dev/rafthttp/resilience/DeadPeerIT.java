@@ -12,6 +12,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.TcpProxy;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -49,7 +50,7 @@ class DeadPeerIT {
     void shouldReportUnreachableWhenAttachedPeerGoesSilent() {
         try (TestMember receiver = new TestMember(2, (lane, message) -> {});
                 TestMember sender = new TestMember(1, (lane, message) -> {});
-                TcpLink link = new TcpLink(receiver.url())) {
+                TcpProxy link = new TcpProxy(receiver.url())) {
             receiver.addPeer(sender, sender.url());
             sender.addPeer(receiver, link.url());
             awaitAttached(sender);

@@ -7,6 +7,7 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.TcpProxy;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
@@ -24,8 +25,8 @@ class EtcdDialectIT {
             new TestMember(1, (lane, message) -> atOne.get(lane).add(message));
     private final TestMember two =
             new TestMember(2, (lane, message) -> atTwo.get(lane).add(message));
-    private final TcpLink toOne = new TcpLink(one.url());
-    private final TcpLink toTwo = new TcpLink(two.url());
+    private final TcpProxy toOne = new TcpProxy(one.url());
+    private final TcpProxy toTwo = new TcpProxy(two.url());
 
     private static Map<Lane, Queue<Message>> inbox() {
         Map<Lane, Queue<Message>> inbox = new ConcurrentHashMap<>();

@@ -6,6 +6,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.TcpProxy;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -16,7 +17,7 @@ class RoundTripTest {
     private final TestMember a =
             new TestMember(1, (lane, message) -> {}, config -> config.unreachableTimeout(Duration.ofMillis(150)));
     private final TestMember b = new TestMember(2, (lane, message) -> {});
-    private final TcpLink link = new TcpLink(b.url());
+    private final TcpProxy link = new TcpProxy(b.url());
 
     @AfterEach
     void close() {

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.TransportSettings;
-import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.ScriptedOrigin;
 import dev.rafthttp.relay.forwarding.Forwarder;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;

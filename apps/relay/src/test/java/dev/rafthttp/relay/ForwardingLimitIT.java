@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.admin.config.TransportSettings;
-import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.RespondingOrigin;
 import dev.rafthttp.relay.fixture.ScriptedOrigin;
+import dev.rafthttp.testkit.RawConnection;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;

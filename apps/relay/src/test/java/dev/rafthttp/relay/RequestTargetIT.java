@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.TransportSettings;
-import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.RespondingOrigin;
+import dev.rafthttp.testkit.RawConnection;
 import java.net.URI;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;

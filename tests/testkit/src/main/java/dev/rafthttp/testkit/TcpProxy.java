@@ -1,6 +1,5 @@
-package dev.rafthttp.resilience;
+package dev.rafthttp.testkit;
 
-import dev.rafthttp.testkit.SocketServer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
@@ -9,34 +8,34 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /** A loopback TCP proxy that can drop its connections, add latency, or stall without closing them. */
-final class TcpLink implements AutoCloseable {
+public final class TcpProxy implements AutoCloseable {
     private final SocketServer server = SocketServer.bind(0);
     private final URI target;
     private boolean silent;
     private volatile Duration delay = Duration.ZERO;
 
-    TcpLink(URI target) {
+    public TcpProxy(URI target) {
         this.target = target;
         server.start(this::connect);
     }
 
-    URI url() {
+    public URI url() {
         return server.url();
     }
 
     /** Closes the current connections. New ones are still accepted. */
-    void cut() {
+    public void cut() {
         server.closeConnections();
     }
 
     /** Suspends or resumes forwarding in both directions. Connections stay open. */
-    synchronized void silent(boolean silent) {
+    public synchronized void silent(boolean silent) {
         this.silent = silent;
         notifyAll();
     }
 
     /** Sets the one-way delay. */
-    void delay(Duration time) {
+    public void delay(Duration time) {
         delay = time;
     }
 
