@@ -1,8 +1,9 @@
 package dev.rafthttp.resilience;
 
+import static dev.rafthttp.testkit.RawConnection.readThrough;
+
 import dev.rafthttp.testkit.SocketServer;
 import java.io.BufferedInputStream;
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -151,18 +152,6 @@ final class HttpProxy implements AutoCloseable {
                 server.write(in.readNBytes(size == 0 ? 2 : size));
             }
         }
-    }
-
-    private static String readThrough(InputStream in, String end) throws IOException {
-        StringBuilder text = new StringBuilder();
-        while (text.indexOf(end, text.length() - end.length()) < 0) {
-            int next = in.read();
-            if (next < 0) {
-                throw new EOFException();
-            }
-            text.append((char) next);
-        }
-        return text.toString();
     }
 
     private static void write(OutputStream out, String text) throws IOException {

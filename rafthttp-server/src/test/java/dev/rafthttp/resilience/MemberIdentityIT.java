@@ -12,14 +12,12 @@ import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.testkit.RawConnection;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.net.URI;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,7 +27,6 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -76,29 +73,18 @@ class MemberIdentityIT {
 
     /** Sends a request and returns the status line, plus the body if the status is 412. */
     private static String exchange(TestMember member, PeerTls as, String headers, byte[] body) throws IOException {
-        try (SSLSocket socket = (SSLSocket) TlsMaterial.load(as)
-                .newContext()
-                .getSocketFactory()
-                .createSocket("127.0.0.1", member.url().getPort())) {
-            socket.setSoTimeout((int) TIMEOUT.toMillis());
+        try (RawConnection connection =
+                RawConnection.to(member.url(), TlsMaterial.load(as).newContext())) {
             String common =
                     "Host: any\r\n" + Protocol.CLUSTER_ID + ": cafe\r\n" + Protocol.SERVER_VERSION + ": 3.6.0\r\n"
                             + Protocol.RAFT_TO + ": 1\r\nConnection: close\r\n"
                             + (body.length == 0 ? "" : "Content-Length: " + body.length + "\r\n");
-            socket.getOutputStream().write((headers + common + "\r\n").getBytes(StandardCharsets.US_ASCII));
-            socket.getOutputStream().write(body);
-            BufferedReader in =
-                    new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
-            String status = in.readLine();
-            if (!REJECTED.equals(status)) {
-                return String.valueOf(status);
-            }
-            return status + "\n"
-                    + in.lines()
-                            .dropWhile(line -> !line.isEmpty())
-                            .skip(1)
-                            .findFirst()
-                            .orElse("");
+            String status = connection
+                    .send(headers + common + "\n")
+                    .send(body)
+                    .headers()
+                    .split("\n", 2)[0];
+            return status.equals(REJECTED) ? status + "\n" + connection.line() : status;
         }
     }
 

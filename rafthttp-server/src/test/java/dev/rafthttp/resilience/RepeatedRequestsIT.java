@@ -17,9 +17,9 @@ import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.testkit.RawConnection;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
-import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -110,9 +110,9 @@ class RepeatedRequestsIT {
     }
 
     private void replay(byte[] request) throws IOException {
-        try (Socket socket = new Socket("127.0.0.1", proxy.target.getPort())) {
-            socket.getOutputStream().write(request);
-            assertThat(socket.getInputStream().read()).isEqualTo('H');
+        try (RawConnection socket = RawConnection.to(proxy.target)) {
+            socket.send(request);
+            assertThat(socket.headers()).startsWith("HTTP/1.1 ");
         }
     }
 

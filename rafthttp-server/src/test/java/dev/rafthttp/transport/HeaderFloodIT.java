@@ -1,6 +1,5 @@
 package dev.rafthttp.transport;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,9 +9,9 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,8 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Verifies that the header size and connection limits bound the library's memory, which has no limit on fields. */
 class HeaderFloodIT {
-    private final int port = FreeUrls.next().getPort();
-    private final List<Socket> sockets = new ArrayList<>();
+    private final URI url = FreeUrls.next();
+    private final List<RawConnection> sockets = new ArrayList<>();
 
     /** A process that embeds a transport. */
     static final class Member {
@@ -42,12 +41,12 @@ class HeaderFloodIT {
     @Test
     void shouldSurviveIncompleteRequestsWithThousandsOfFields(@TempDir Path directory) throws Exception {
         List<String> options = List.of("-Xmx64m", "-XX:+ExitOnOutOfMemoryError");
-        try (ChildProcess member =
-                Jvm.main(options, Member.class, List.of(String.valueOf(port))).start(directory.resolve("log"))) {
+        try (ChildProcess member = Jvm.main(options, Member.class, List.of(String.valueOf(url.getPort())))
+                .start(directory.resolve("log"))) {
             await().ignoreExceptions().untilAsserted(this::assertResponds);
 
             for (int i = 0; i < 600; i++) {
-                send("GET / HTTP/1.1\r\n" + "a:b\r\n".repeat(1600));
+                sockets.add(RawConnection.to(url).send("GET / HTTP/1.1\n" + "a:b\n".repeat(1600)));
                 assertResponds();
             }
 
@@ -57,16 +56,8 @@ class HeaderFloodIT {
         }
     }
 
-    private Socket send(String request) throws IOException {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
-        sockets.add(socket);
-        socket.getOutputStream().write(request.getBytes(US_ASCII));
-        return socket;
-    }
-
     private void assertResponds() throws IOException {
-        try (Socket probe = send("GET /raft/probing HTTP/1.0\r\n\r\n")) {
-            assertThat(probe.getInputStream()).asString(US_ASCII).startsWith("HTTP/1.1 200");
-        }
+        assertThat(RawConnection.exchange(url, "GET /raft/probing HTTP/1.0\n\n"))
+                .startsWith("HTTP/1.1 200");
     }
 }

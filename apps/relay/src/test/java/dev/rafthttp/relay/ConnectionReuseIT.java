@@ -61,10 +61,8 @@ class ConnectionReuseIT {
                 Experiment.NONE,
                 Relays.member(Relays.A, frontend, member.url()))))) {
             relay.start();
-            try (RawConnection client = new RawConnection(TlsMaterial.load(tls)
-                    .newContext()
-                    .getSocketFactory()
-                    .createSocket(frontend.getHost(), frontend.getPort()))) {
+            try (RawConnection client =
+                    RawConnection.to(frontend, TlsMaterial.load(tls).newContext())) {
                 assertFirstConnectionIsKept(
                         "/leases",
                         () -> client.send("POST /leases HTTP/1.1\nHost: a\nContent-Length: 1\n\nx")

@@ -237,10 +237,7 @@ class ForwardingAccessIT {
     }
 
     private static RawConnection connect(URI listener, PeerTls certificate) throws IOException {
-        return new RawConnection(TlsMaterial.load(certificate)
-                .newContext()
-                .getSocketFactory()
-                .createSocket(listener.getHost(), listener.getPort()));
+        return RawConnection.to(listener, TlsMaterial.load(certificate).newContext());
     }
 
     private static URI secureUrl(String host) {

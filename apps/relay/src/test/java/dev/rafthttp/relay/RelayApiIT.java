@@ -19,15 +19,11 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
 import java.net.URI;
-import java.net.UnixDomainSocketAddress;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.channels.Channels;
-import java.nio.channels.SocketChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -160,11 +156,8 @@ class RelayApiIT {
     }
 
     private static String overSocket(URI socket, String path, String headers) throws IOException {
-        try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket.getPath()))) {
-            channel.write(StandardCharsets.US_ASCII.encode(
-                    "GET " + path + " HTTP/1.1\r\n" + headers + "Host: localhost\r\nConnection: close\r\n\r\n"));
-            return new String(Channels.newInputStream(channel).readAllBytes(), StandardCharsets.UTF_8);
-        }
+        return RawConnection.exchange(
+                socket, "GET " + path + " HTTP/1.1\n" + headers + "Host: localhost\nConnection: close\n\n");
     }
 
     @Test

@@ -274,10 +274,7 @@ class RelayTlsIT {
 
     /** Requests a stream from member a on behalf of member b. */
     private RawConnection requestStream(PeerTls certificate) throws IOException {
-        return new RawConnection(TlsMaterial.load(certificate)
-                        .newContext()
-                        .getSocketFactory()
-                        .createSocket(frontendOfA.getHost(), frontendOfA.getPort()))
+        return RawConnection.to(frontendOfA, TlsMaterial.load(certificate).newContext())
                 .send(Relays.streamRequest().replace("\n\n", "\nConnection: close\n\n"));
     }
 

@@ -13,7 +13,7 @@ import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.Checkout;
-import java.net.Socket;
+import dev.rafthttp.testkit.RawConnection;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -123,11 +123,11 @@ class MetricsTest extends SidecarPair {
                 .build());
         send(Sidecars.message(1).toBuilder().setTo(0xc).build());
         for (int i = 0; i < 3; i++) {
-            running.add(0, new Socket(peerB.getHost(), peerB.getPort()));
+            running.add(0, RawConnection.to(peerB));
         }
         get(peerA.resolve("/raft"));
         for (int i = 0; i <= ApiSettings.MAX_CONNECTIONS / 4; i++) {
-            running.add(0, new Socket(nodeB.getHost(), nodeB.getPort()));
+            running.add(0, RawConnection.to(nodeB));
         }
         String queries = Files.readString(Checkout.resolve("docs/prometheus/rules.yml"))
                 + Files.readString(Checkout.resolve("docs/grafana/rafthttp.json"));

@@ -14,11 +14,8 @@ import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.NodeSocket;
-import java.io.BufferedReader;
+import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
@@ -166,17 +163,16 @@ class NodeAttachmentIT extends SidecarPair {
                 Sidecars.message(1).toBuilder().setType(MessageType.MsgProp).build();
         String headers = "POST /raft HTTP/1.1\r\nHost: b\r\nX-Server-From: a\r\nX-Etcd-Cluster-ID: cafe\r\n"
                 + "X-Server-Version: 3.6.0\r\nExpect: 100-continue\r\nContent-Length: " + proposal.getSerializedSize();
-        try (Socket post = new Socket(peerB.getHost(), peerB.getPort())) {
-            post.setSoTimeout((int) TIMEOUT.toMillis());
-            BufferedReader response =
-                    new BufferedReader(new InputStreamReader(post.getInputStream(), StandardCharsets.US_ASCII));
-            post.getOutputStream().write((headers + "\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
-            assertThat(response.readLine() + response.readLine()).isEqualTo("HTTP/1.1 100 Continue");
+        try (RawConnection post = RawConnection.to(peerB)) {
+            post.readTimeout(TIMEOUT);
+
+            post.send(headers + "\r\n\r\n");
+            assertThat(post.status()).isEqualTo(100);
             TestNode replacement = attach(optionsOfB());
 
-            proposal.writeTo(post.getOutputStream());
+            post.send(proposal.toByteArray());
 
-            assertThat(response.readLine()).startsWith("HTTP/1.1 503 ");
+            assertThat(post.status()).isEqualTo(503);
             assertThat(firstMessage(replacement, MessageType.MsgProp, 0).getIndex())
                     .isEqualTo(FRESH);
         }

@@ -3,8 +3,7 @@ package dev.rafthttp.sidecar;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.sidecar.fixture.SidecarPair;
-import java.io.OutputStream;
-import java.net.Socket;
+import dev.rafthttp.testkit.RawConnection;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -139,17 +138,14 @@ class NodeHttpTest extends SidecarPair {
     @Test
     void shouldReturn413WhenPutBodyIsTooLarge() throws Exception {
         start(optionsOfA());
-        try (Socket client = new Socket("127.0.0.1", nodeA.getPort())) {
-            client.setSoTimeout((int) TIMEOUT.toMillis());
-            OutputStream out = client.getOutputStream();
+        try (RawConnection client = RawConnection.to(nodeA)) {
+            client.readTimeout(TIMEOUT);
+
             int length = 20 << 20;
-            out.write(("PUT /v1/snapshot-rate HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + length + "\r\n\r\n")
-                    .getBytes(StandardCharsets.US_ASCII));
-            out.write(new byte[length]);
+            client.send("PUT /v1/snapshot-rate HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + length + "\r\n\r\n");
+            client.send(new byte[length]);
 
-            byte[] response = client.getInputStream().readAllBytes();
-
-            assertThat(new String(response, StandardCharsets.US_ASCII)).startsWith("HTTP/1.1 413");
+            assertThat(client.readToEof()).startsWith("HTTP/1.1 413");
         }
     }
 

@@ -24,10 +24,10 @@ import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.NodeSocket;
+import dev.rafthttp.testkit.RawConnection;
 import dev.rafthttp.tls.PeerTls;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -129,11 +129,11 @@ class SessionTest extends SidecarPair {
     })
     void shouldRejectUpgradeFromBrowser(String headers, int status) throws Exception {
         start(optionsOfA());
-        try (Socket socket = new Socket(nodeA.getHost(), nodeA.getPort())) {
+        try (RawConnection socket = RawConnection.to(nodeA)) {
             String request = "GET /v1/session HTTP/1.1|Connection: Upgrade|" + headers + "||";
-            socket.getOutputStream().write(request.replace("|", "\r\n").getBytes(StandardCharsets.US_ASCII));
+            socket.send(request.replace("|", "\r\n"));
 
-            assertThat(socket.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 " + status);
+            assertThat(socket.status()).isEqualTo(status);
         }
     }
 
@@ -145,8 +145,8 @@ class SessionTest extends SidecarPair {
                 "GET /v1/session HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: rafthttp-session\r\n\r\n"
                         .getBytes(StandardCharsets.US_ASCII));
         FromNode.newBuilder().setHello(HELLO).build().writeDelimitedTo(all);
-        try (Socket socket = new Socket(nodeA.getHost(), nodeA.getPort())) {
-            all.writeTo(socket.getOutputStream());
+        try (RawConnection socket = RawConnection.to(nodeA)) {
+            socket.send(all.toByteArray());
 
             await().atMost(AWAIT_TIMEOUT)
                     .until(() -> get(nodeA.resolve("/readyz")).statusCode() == 200);

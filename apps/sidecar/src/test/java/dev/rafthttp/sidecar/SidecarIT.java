@@ -12,15 +12,13 @@ import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.LogLines;
-import java.net.StandardProtocolFamily;
+import dev.rafthttp.testkit.RawConnection;
 import java.net.URI;
 import java.net.UnixDomainSocketAddress;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -127,13 +125,8 @@ class SidecarIT extends SidecarPair {
 
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(socket)))
                 .isEqualTo("rw-------");
-        try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
-            channel.connect(UnixDomainSocketAddress.of(socket));
-            channel.write(ByteBuffer.wrap("GET /healthz HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII)));
-            ByteBuffer response = ByteBuffer.allocate(64);
-            channel.read(response);
-            assertThat(new String(response.array(), StandardCharsets.US_ASCII)).startsWith("HTTP/1.1 200");
-        }
+        assertThat(RawConnection.exchange(URI.create("unix:" + socket), "GET /healthz HTTP/1.0\n\n"))
+                .startsWith("HTTP/1.1 200");
         sidecar.close();
         assertThat(socket).doesNotExist();
     }

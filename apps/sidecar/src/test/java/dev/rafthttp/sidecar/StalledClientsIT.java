@@ -10,8 +10,8 @@ import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.NodeSocket;
+import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
@@ -30,12 +30,11 @@ class StalledClientsIT extends SidecarPair {
             Socket client = new Socket();
             // A small buffer ensures that the response blocks if the client does not read.
             client.setReceiveBufferSize(4 << 10);
-            client.connect(new InetSocketAddress("127.0.0.1", nodeA.getPort()));
-            running.add(0, client);
+            RawConnection connection = RawConnection.to(nodeA, client);
+            running.add(0, connection);
             for (byte[] part : parts) {
-                client.getOutputStream().write(part);
+                connection.send(part);
             }
-            client.getOutputStream().flush();
         }
     }
 

@@ -14,9 +14,9 @@ import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.sidecar.peers.NodePeer;
+import dev.rafthttp.testkit.RawConnection;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.net.Socket;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -62,10 +62,10 @@ class StalledNodeIT extends SidecarPair {
                 .build();
     }
 
-    private Socket send(int from, String path, String framing, byte[] body) throws IOException {
-        Socket socket = new Socket(peerB.getHost(), peerB.getPort());
+    private RawConnection send(int from, String path, String framing, byte[] body) throws IOException {
+        RawConnection socket = RawConnection.to(peerB);
         running.add(0, socket);
-        socket.setSoTimeout((int) TIMEOUT.toMillis());
+        socket.readTimeout(TIMEOUT);
         String headers = "POST " + path + " HTTP/1.1\r\nHost: b\r\nX-Server-From: " + peer(from) + "\r\n"
                 + "X-Raft-To: b\r\nX-Etcd-Cluster-ID: cafe\r\nX-Server-Version"
                 + ": 3.6.0\r\nX-Min-Cluster-Version: 3.0.0\r\nContent-Type: application/protobuf"
@@ -73,7 +73,7 @@ class StalledNodeIT extends SidecarPair {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         all.writeBytes(headers.getBytes(StandardCharsets.US_ASCII));
         all.writeBytes(body);
-        socket.getOutputStream().write(all.toByteArray());
+        socket.send(all.toByteArray());
         return socket;
     }
 
@@ -85,7 +85,7 @@ class StalledNodeIT extends SidecarPair {
         return all.toByteArray();
     }
 
-    private Socket stream(int from, Lane lane, byte[] frames) throws IOException {
+    private RawConnection stream(int from, Lane lane, byte[] frames) throws IOException {
         String path = lane == Lane.MSGAPP ? "/raft/stream/msgappv2" : "/raft/stream/message";
         return send(from, path, "Transfer-Encoding: chunked", chunk(frames));
     }
@@ -118,7 +118,7 @@ class StalledNodeIT extends SidecarPair {
     }
 
     /** Opens a stream and sends the same frame repeatedly, so that the sidecar has to pause the stream. */
-    private Socket flood(int from, Lane lane, byte[] frame) throws IOException {
+    private RawConnection flood(int from, Lane lane, byte[] frame) throws IOException {
         ByteArrayOutputStream frames = new ByteArrayOutputStream();
         // Send one message more than the node's queue can hold. Use a single write, because the stream may time out if
         // the
@@ -155,13 +155,13 @@ class StalledNodeIT extends SidecarPair {
     void shouldNotBlockThreadsWhileNodeIsStalled() throws Exception {
         TestNode reader = startWithStalledNode();
 
-        List<Socket> streams = new ArrayList<>();
+        List<RawConnection> streams = new ArrayList<>();
         streams.add(flood(0, Lane.MSGAPP, msgAppFrame(0)));
         for (int i = 0; i < PEERS; i++) {
             streams.add(flood(i, Lane.MESSAGE, frame(message(i, MessageType.MsgAppResp))));
         }
         awaitCount("backpressured", streams.size());
-        List<Socket> posts = new ArrayList<>();
+        List<RawConnection> posts = new ArrayList<>();
         for (int i = 0; i < POSTS; i++) {
             // Spread the posts over all peers to stay within the per-peer connection limit.
             byte[] posted = message(i % PEERS, MessageType.MsgVote).toByteArray();
@@ -173,9 +173,9 @@ class StalledNodeIT extends SidecarPair {
         // The request threads exit once they are idle.
         await().atMost(AWAIT_TIMEOUT).until(() -> threads() < 20);
         assertThat(node().get("backpressured").getAsInt()).isEqualTo(held);
-        for (Socket each : streams) {
+        for (RawConnection each : streams) {
             // Read the response headers and several acknowledgments, which are 13 bytes each.
-            assertThat(each.getInputStream().readNBytes(400)).hasSize(400);
+            assertThat(each.bytes(400)).hasSize(400);
         }
         assertThat(get(peerB.resolve("/raft/probing")).statusCode()).isEqualTo(200);
         assertThat(get(nodeB.resolve("/healthz")).statusCode()).isEqualTo(200);
@@ -186,9 +186,8 @@ class StalledNodeIT extends SidecarPair {
         for (int i = 0; i < 1 + streams.size() * (CAPACITY + 1) + POSTS; i++) {
             reader.nextMessage();
         }
-        for (Socket each : posts) {
-            assertThat(new String(each.getInputStream().readNBytes(12), StandardCharsets.US_ASCII))
-                    .isEqualTo("HTTP/1.1 204");
+        for (RawConnection each : posts) {
+            assertThat(each.status()).isEqualTo(204);
         }
         assertThat(node().get("backpressured").getAsInt()).isZero();
     }

@@ -1,10 +1,9 @@
 package dev.rafthttp.internal.http;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 
+import dev.rafthttp.testkit.RawConnection;
 import java.net.InetAddress;
-import java.net.Socket;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.io.ByteBufferPool;
@@ -68,8 +67,8 @@ class JettyBufferReleaseTest {
         connector.setHost(loopback.getHostAddress());
         server.addConnector(connector);
         server.start();
-        try (Socket client = new Socket(loopback, connector.getLocalPort())) {
-            client.getOutputStream().write("GET / HTTP/1.1\r\nContent-Length: none\r\n\r\n".getBytes(US_ASCII));
+        try (RawConnection client = RawConnection.to(server.getURI())) {
+            client.send("GET / HTTP/1.1\r\nContent-Length: none\r\n\r\n");
 
             assertNotSame(parser.get(30, TimeUnit.SECONDS), releaser.get(30, TimeUnit.SECONDS));
         } finally {

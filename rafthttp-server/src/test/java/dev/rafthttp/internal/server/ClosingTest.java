@@ -14,11 +14,11 @@ import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.RawConnection;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.net.InetAddress;
-import java.net.Socket;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -135,8 +135,8 @@ class ClosingTest {
         transport.addPeer(PEER, List.of(FreeUrls.next()));
         transport.start();
         URI url = transport.urls().get(0);
-        try (Socket post = new Socket(url.getHost(), url.getPort())) {
-            post.getOutputStream().write(post(message(MessageType.MsgHeartbeat).build()));
+        try (RawConnection post = RawConnection.to(url)) {
+            post.send(post(message(MessageType.MsgHeartbeat).build()));
             transport.sendSnapshot(Envelope.of(snapshot()), TestSnapshots.readOnce(new BlockingSnapshotData(), 1));
             // Send more snapshots than the pool has threads, so that some reportSnapshot() callbacks are queued.
             int snapshots = 250;
@@ -181,10 +181,9 @@ class ClosingTest {
     }
 
     private static String responseTo(URI url, byte[] request) throws Exception {
-        try (Socket socket = new Socket(url.getHost(), url.getPort())) {
-            socket.setSoTimeout(20_000);
-            socket.getOutputStream().write(request);
-            String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+        try (RawConnection socket = RawConnection.to(url)) {
+            socket.send(request);
+            String response = socket.readToEof();
             return response.substring("HTTP/1.1 ".length(), response.indexOf('\r'));
         }
     }
@@ -234,29 +233,23 @@ class ClosingTest {
         transport.addPeer(PEER, List.of(FreeUrls.next()));
         URI url = transport.urls().get(0);
         int posts = 16;
-        List<Socket> senders = new ArrayList<>();
+        List<RawConnection> senders = new ArrayList<>();
         try (transport) {
             for (int i = 0; i < posts; i++) {
-                Socket sender = new Socket(url.getHost(), url.getPort());
+                RawConnection sender = RawConnection.to(url);
                 senders.add(sender);
-                sender.setSoTimeout(20_000);
-                sender.getOutputStream()
-                        .write(post(message(MessageType.MsgHeartbeat).build()));
+                sender.send(post(message(MessageType.MsgHeartbeat).build()));
             }
             await().atMost(Duration.ofSeconds(30)).until(() -> raft.waiting.size() == posts);
 
             raft.close();
             transport.close();
 
-            for (Socket sender : senders) {
-                assertThat(new String(sender.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
-                        .startsWith("HTTP/1.1 503 ")
-                        .endsWith("member is shutting down\n");
+            for (RawConnection sender : senders) {
+                assertThat(sender.readToEof()).startsWith("HTTP/1.1 503 ").endsWith("member is shutting down\n");
             }
         } finally {
-            for (Socket sender : senders) {
-                sender.close();
-            }
+            senders.forEach(RawConnection::close);
         }
     }
 

@@ -2,14 +2,10 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.protocol.Protocol;
-import java.io.BufferedInputStream;
+import dev.rafthttp.testkit.RawConnection;
 import java.io.ByteArrayOutputStream;
-import java.io.EOFException;
-import java.io.IOException;
-import java.io.InputStream;
-import java.net.InetSocketAddress;
+import java.io.UncheckedIOException;
 import java.net.Socket;
-import java.net.SocketException;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -19,25 +15,20 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A raw-socket HTTP client that lets tests control every byte that a peer sends. */
+/** Speaks the peer protocol over a {@link RawConnection}, so that tests control every byte that a peer sends. */
 final class DialingPeer implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-    private final Socket socket;
-    private final InputStream in;
+    private final RawConnection connection;
     private ByteBuffer chunk = ByteBuffer.allocate(0);
 
-    DialingPeer(URI url) throws IOException {
+    DialingPeer(URI url) {
         this(new Socket(), url);
     }
 
     /** @param socket an unconnected socket */
-    DialingPeer(Socket socket, URI url) throws IOException {
-        this.socket = socket;
-        socket.setSoTimeout((int) TIMEOUT.toMillis());
-        socket.setTcpNoDelay(true);
-        socket.connect(new InetSocketAddress(url.getHost(), url.getPort()));
-        in = new BufferedInputStream(socket.getInputStream());
+    DialingPeer(Socket socket, URI url) {
+        connection = RawConnection.to(url, socket).readTimeout(TIMEOUT);
     }
 
     /** The status and headers of a response, with lowercase header names. */
@@ -128,7 +119,7 @@ final class DialingPeer implements AutoCloseable {
     }
 
     /** Opens a push stream and asserts that it is accepted. */
-    static DialingPeer onStream(ReceivingMember member, StreamType type) throws IOException {
+    static DialingPeer onStream(ReceivingMember member, StreamType type) {
         DialingPeer peer = new DialingPeer(member.url());
         peer.send(Request.stream(type).bytes());
         expectStatus(peer.readHeaders(), 100);
@@ -137,7 +128,7 @@ final class DialingPeer implements AutoCloseable {
     }
 
     /** Opens a pull stream and asserts that it is accepted. */
-    static DialingPeer onPull(ReceivingMember member, StreamType type) throws IOException {
+    static DialingPeer onPull(ReceivingMember member, StreamType type) {
         DialingPeer peer = new DialingPeer(member.url());
         peer.send(Request.pull(type).bytes());
         expectStatus(peer.readHeaders(), 200);
@@ -151,7 +142,7 @@ final class DialingPeer implements AutoCloseable {
     }
 
     /** Sends one request and reads its response. */
-    static Response exchange(ReceivingMember member, Request request, byte[] body) throws IOException {
+    static Response exchange(ReceivingMember member, Request request, byte[] body) {
         try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(request.bytes());
             peer.send(body);
@@ -159,32 +150,28 @@ final class DialingPeer implements AutoCloseable {
         }
     }
 
-    void send(byte[] bytes) throws IOException {
-        socket.getOutputStream().write(bytes);
+    void send(byte[] bytes) {
+        connection.send(bytes);
     }
 
-    void send(String text) throws IOException {
+    void send(String text) {
         send(text.getBytes(StandardCharsets.US_ASCII));
     }
 
     /** Sends bytes as one chunk, in one write. */
-    void sendChunk(byte[] bytes) throws IOException {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        out.writeBytes((Integer.toHexString(bytes.length) + "\r\n").getBytes(StandardCharsets.US_ASCII));
-        out.writeBytes(bytes);
-        out.writeBytes("\r\n".getBytes(StandardCharsets.US_ASCII));
-        send(out.toByteArray());
+    void sendChunk(byte[] bytes) {
+        connection.sendChunk(bytes);
     }
 
     /** Ends a chunked body. */
-    void endBody() throws IOException {
+    void endBody() {
         send("0\r\n\r\n");
     }
 
-    ResponseHeaders readHeaders() throws IOException {
-        String statusLine = readLine();
+    ResponseHeaders readHeaders() {
+        String statusLine = connection.line();
         Map<String, String> headers = new TreeMap<>();
-        for (String line = readLine(); !line.isEmpty(); line = readLine()) {
+        for (String line = connection.line(); !line.isEmpty(); line = connection.line()) {
             int colon = line.indexOf(':');
             headers.put(
                     line.substring(0, colon).toLowerCase(Locale.ROOT),
@@ -193,41 +180,33 @@ final class DialingPeer implements AutoCloseable {
         return new ResponseHeaders(Integer.parseInt(statusLine.split(" ")[1]), headers);
     }
 
-    boolean hasResponse() throws IOException {
-        return in.available() > 0;
+    boolean hasResponse() {
+        return connection.hasInput();
     }
 
     /** Discards input until the connection closes. */
-    void readToEndOfConnection() throws IOException {
-        try {
-            while (in.read() >= 0) {
-                // Discard the byte.
-            }
-        } catch (SocketException reset) {
-            // Treat a reset as a close. The connection is reset if the client sends data after the server has closed
-            // it.
-            return;
-        }
+    void readToEndOfConnection() {
+        connection.rest();
     }
 
-    Response readResponse() throws IOException {
+    Response readResponse() {
         ResponseHeaders headers = readHeaders();
         int length = Integer.parseInt(headers.fields.getOrDefault("content-length", "0"));
-        byte[] body = in.readNBytes(length);
+        byte[] body = connection.bytes(length);
         return new Response(headers, new String(body, StandardCharsets.US_ASCII));
     }
 
     /** Reads the next acknowledgement. Throws if the response has ended. */
-    long readAck() throws IOException {
+    long readAck() {
         return ByteBuffer.wrap(readBytes(Long.BYTES)).getLong();
     }
 
     /** Reads bytes from a chunked response. Throws if the response ends first. */
-    byte[] readBytes(int count) throws IOException {
+    byte[] readBytes(int count) {
         byte[] bytes = new byte[count];
         for (int at = 0; at < count; ) {
             if (!chunk.hasRemaining() && !readChunk()) {
-                throw new EOFException("the response ended");
+                throw new AssertionError("the response ended");
             }
             int more = Math.min(chunk.remaining(), count - at);
             chunk.get(bytes, at, more);
@@ -237,7 +216,7 @@ final class DialingPeer implements AutoCloseable {
     }
 
     /** Reads acknowledgements until one reports the given message count. */
-    void readAcksUpTo(long delivered) throws IOException {
+    void readAcksUpTo(long delivered) {
         long last;
         long start = System.nanoTime();
         do {
@@ -250,20 +229,13 @@ final class DialingPeer implements AutoCloseable {
     }
 
     /** Reads the next chunk, and returns false if it was the last. */
-    private boolean readChunk() throws IOException {
-        // A chunk's trailing CRLF may not arrive until the next chunk.
-        String line = readLine();
-        int length = Integer.parseInt(line.isEmpty() ? readLine() : line, 16);
-        byte[] bytes = in.readNBytes(length);
-        if (length == 0) {
-            readLine();
-        }
-        chunk = ByteBuffer.wrap(bytes);
-        return length > 0;
+    private boolean readChunk() {
+        chunk = ByteBuffer.wrap(connection.chunk());
+        return chunk.hasRemaining();
     }
 
     /** Reads a stream response to its normal end, and returns the last acknowledgement. */
-    long readToEndOfResponse() throws IOException {
+    long readToEndOfResponse() {
         ByteArrayOutputStream acks = new ByteArrayOutputStream();
         do {
             acks.write(chunk.array(), chunk.position(), chunk.remaining());
@@ -272,14 +244,15 @@ final class DialingPeer implements AutoCloseable {
     }
 
     /** Reads until the response ends, and returns whether the connection was aborted before the last chunk. */
-    boolean isAborted() throws IOException {
+    boolean isAborted() {
         long start = System.nanoTime();
         try {
             while (readChunk()) {
                 checkTimeout(start, "connection still open");
             }
             return false;
-        } catch (EOFException | SocketException cut) {
+        } catch (UncheckedIOException e) {
+            RawConnection.requireDisconnect(e);
             return true;
         }
     }
@@ -290,21 +263,8 @@ final class DialingPeer implements AutoCloseable {
         }
     }
 
-    private String readLine() throws IOException {
-        StringBuilder line = new StringBuilder();
-        for (int c = in.read(); c != '\n'; c = in.read()) {
-            if (c < 0) {
-                throw new EOFException("the connection ended after \"" + line + "\"");
-            }
-            if (c != '\r') {
-                line.append((char) c);
-            }
-        }
-        return line.toString();
-    }
-
     @Override
-    public void close() throws IOException {
-        socket.close();
+    public void close() {
+        connection.close();
     }
 }

@@ -18,6 +18,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -248,7 +249,7 @@ class PipelineServletTest {
                 ? Request.post(0).without("Content-Length").with("Transfer-Encoding", "chunked")
                 : Request.post(body.length);
         // Retry, because the server drains for only 500 ms, which may be too short on a busy machine.
-        Response response = await().ignoreExceptionsInstanceOf(IOException.class)
+        Response response = await().ignoreExceptionsInstanceOf(UncheckedIOException.class)
                 .until(() -> responseAfter(request, body, isChunked), any -> true);
 
         assertThat(response.status()).isEqualTo(413);

@@ -12,9 +12,10 @@ import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.RawConnection;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
-import java.net.SocketException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -65,7 +66,8 @@ class RestartedMemberTest {
         try {
             peer.sendChunk(frame);
             return false;
-        } catch (SocketException closed) {
+        } catch (UncheckedIOException closed) {
+            RawConnection.requireDisconnect(closed);
             return true;
         }
     }

@@ -18,18 +18,16 @@ import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.testkit.RawConnection;
 import dev.rafthttp.tls.PeerTls;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.cert.X509Certificate;
 import java.util.List;
-import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -80,39 +78,31 @@ class TlsReloadTest {
 
     /** A TLS client connection. */
     private final class Connection implements AutoCloseable {
-        private final SSLSocket socket;
-        private final BufferedReader in;
+        private final RawConnection raw;
 
         Connection(PeerTls of) throws IOException {
-            socket = (SSLSocket) TlsMaterial.load(of)
-                    .newContext()
-                    .getSocketFactory()
-                    .createSocket("127.0.0.1", server.urls().get(0).getPort());
-            socket.setSoTimeout(60_000);
-            in = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
+            raw = RawConnection.to(server.urls().get(0), TlsMaterial.load(of).newContext());
         }
 
         /**
          * Sends a probe and returns the status line. In TLS 1.3, the client cannot tell whether its certificate was
          * accepted until it receives a response.
          */
-        String probe() throws IOException {
-            String request = "GET " + Protocol.PROBING_PATH + " HTTP/1.1\r\nHost: any\r\n\r\n";
-            socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-            String status = in.readLine();
-            for (String line = in.readLine(); line != null && !line.startsWith("{"); line = in.readLine()) {
-                // Skip the headers.
-            }
-            return String.valueOf(status);
+        String probe() {
+            String headers = raw.send("GET " + Protocol.PROBING_PATH + " HTTP/1.1\nHost: any\n\n")
+                    .headers();
+            // Skip the body, which is one line.
+            raw.line();
+            return headers.split("\n", 2)[0];
         }
 
         X509Certificate serverCertificate() throws IOException {
-            return (X509Certificate) socket.getSession().getPeerCertificates()[0];
+            return (X509Certificate) raw.tls().getSession().getPeerCertificates()[0];
         }
 
         @Override
         public void close() throws IOException {
-            socket.close();
+            raw.close();
         }
     }
 
@@ -163,7 +153,7 @@ class TlsReloadTest {
         reload();
 
         try (Connection rejected = new Connection(trustsBoth)) {
-            assertThatThrownBy(rejected::probe).isInstanceOf(IOException.class);
+            assertThatThrownBy(rejected::probe).isInstanceOf(UncheckedIOException.class);
         }
         try (Connection accepted = new Connection(untrusted)) {
             assertThat(accepted.probe()).isEqualTo("HTTP/1.1 200 OK");
@@ -190,15 +180,15 @@ class TlsReloadTest {
     @Test
     void shouldRejectObsoleteTlsVersions() throws Exception {
         try (Connection connection = new Connection(peer)) {
-            connection.socket.setEnabledProtocols(new String[] {"TLSv1.2"});
+            connection.raw.tls().setEnabledProtocols(new String[] {"TLSv1.2"});
 
             assertThat(connection.probe()).isEqualTo("HTTP/1.1 200 OK");
-            assertThat(connection.socket.getSession().getProtocol()).isEqualTo("TLSv1.2");
+            assertThat(connection.raw.tls().getSession().getProtocol()).isEqualTo("TLSv1.2");
         }
         try (Connection connection = new Connection(peer)) {
-            connection.socket.setEnabledProtocols(new String[] {"TLSv1.1"});
+            connection.raw.tls().setEnabledProtocols(new String[] {"TLSv1.1"});
 
-            assertThatThrownBy(connection::probe).isInstanceOf(IOException.class);
+            assertThatThrownBy(connection::probe).isInstanceOf(UncheckedIOException.class);
         }
     }
 }

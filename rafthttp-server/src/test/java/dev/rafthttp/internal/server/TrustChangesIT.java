@@ -15,10 +15,12 @@ import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.testkit.RawConnection;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.SocketException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -199,6 +201,9 @@ class TrustChangesIT {
             assertThat(peer.readResponse().status()).isEqualTo(200);
             return new Outcome(created, true);
         } catch (SSLException | SocketException | EOFException rejected) {
+            return new Outcome(created, false);
+        } catch (UncheckedIOException e) {
+            RawConnection.requireDisconnect(e);
             return new Outcome(created, false);
         }
     }

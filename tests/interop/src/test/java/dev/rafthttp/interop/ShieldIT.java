@@ -7,11 +7,10 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;
-import java.net.Socket;
 import java.net.URI;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -119,17 +118,13 @@ class ShieldIT {
     private void assertSurvivesOversizedSnapshot(EtcdCluster cluster, MemberId from, String id) throws IOException {
         URI frontend = cluster.member("a").urls().frontend();
         for (String line : List.of("POST /raft/snapshot", "post /raft/snapshot", "POST /raft%2fsnapshot")) {
-            try (Socket socket = new Socket(frontend.getHost(), frontend.getPort())) {
+            try (RawConnection socket = RawConnection.to(frontend)) {
                 String headers = line + " HTTP/1.1\r\nHost: a\r\nContent-Length: 8\r\nX-Server-From: "
                         + from + "\r\nX-Server-Version: " + release.clusterVersion()
                         + "\r\nX-Etcd-Cluster-ID: " + id + "\r\n\r\n";
-                socket.getOutputStream().write(headers.getBytes(StandardCharsets.US_ASCII));
-                socket.getOutputStream()
-                        .write(ByteBuffer.allocate(8).putLong(1L << 40).array());
-                assertThat(socket.getInputStream().readNBytes(11))
-                        .as(line)
-                        .asString()
-                        .isEqualTo("HTTP/1.1 40");
+                socket.send(headers);
+                socket.send(ByteBuffer.allocate(8).putLong(1L << 40).array());
+                assertThat(socket.bytes(11)).as(line).asString().isEqualTo("HTTP/1.1 40");
             }
         }
         assertHealthy(cluster);

@@ -51,7 +51,8 @@ public final class TunnelProxy implements AutoCloseable {
 
     private void tunnel(Socket client) throws IOException {
         try (client) {
-            String[] request = headers(client.getInputStream()).split(" ", -1);
+            String[] request = RawConnection.readThrough(client.getInputStream(), "\r\n\r\n")
+                    .split(" ", -1);
             if (!request[0].equals("CONNECT")) {
                 return;
             }
@@ -63,18 +64,6 @@ public final class TunnelProxy implements AutoCloseable {
                 copy(client, target);
             }
         }
-    }
-
-    private static String headers(InputStream in) throws IOException {
-        StringBuilder text = new StringBuilder();
-        while (text.indexOf("\r\n\r\n") < 0) {
-            int next = in.read();
-            if (next < 0) {
-                return "";
-            }
-            text.append((char) next);
-        }
-        return text.toString();
     }
 
     private void copy(Socket from, Socket to) throws IOException {

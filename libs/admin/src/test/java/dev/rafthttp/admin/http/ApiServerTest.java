@@ -3,10 +3,8 @@ package dev.rafthttp.admin.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.testkit.FreeUrls;
-import java.io.OutputStream;
-import java.net.Socket;
+import dev.rafthttp.testkit.RawConnection;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -35,15 +33,9 @@ class ApiServerTest {
         }
     }
 
-    private static byte[] ascii(String text) {
-        return text.getBytes(StandardCharsets.US_ASCII);
-    }
-
-    private Socket post() throws Exception {
-        Socket client = new Socket(url.getHost(), url.getPort());
-        client.getOutputStream()
-                .write(ascii(
-                        "PUT /v1/faults HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + BODY_BYTES + "\r\n\r\n"));
+    private RawConnection post() throws Exception {
+        RawConnection client = RawConnection.to(url)
+                .send("PUT /v1/faults HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + BODY_BYTES + "\r\n\r\n");
         assertThat(requestReceived.await(20, TimeUnit.SECONDS)).isTrue();
         return client;
     }
@@ -52,18 +44,16 @@ class ApiServerTest {
     void shouldDeliverResponseWhenClosedDuringUpload() throws Exception {
         ApiServer server = new ApiServer(url, new RejectingHandler(), Duration.ofSeconds(60));
         server.start();
-        try (Socket client = post()) {
+        try (RawConnection client = post()) {
             CompletableFuture<Void> closed = CompletableFuture.runAsync(server::close);
-            OutputStream out = client.getOutputStream();
+
             for (int sent = 0; sent < BODY_BYTES; sent += 1 << 20) {
                 // close() must wait until the body is complete.
                 assertThat(closed).isNotDone();
-                out.write(new byte[1 << 20]);
+                client.send(new byte[1 << 20]);
             }
 
-            assertThat(new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
-                    .startsWith("HTTP/1.1 503 ")
-                    .contains("\"error\": \"closing\"");
+            assertThat(client.readToEof()).startsWith("HTTP/1.1 503 ").contains("\"error\": \"closing\"");
             closed.get(60, TimeUnit.SECONDS);
         }
     }
@@ -72,13 +62,9 @@ class ApiServerTest {
     void shouldExplainErrorWhenPeerDialsApiPort() throws Exception {
         try (ApiServer server = new ApiServer(url, new Handler.Sequence(), Duration.ofMillis(100))) {
             server.start();
-            try (Socket peer = new Socket(url.getHost(), url.getPort())) {
-                peer.getOutputStream().write(ascii("POST /raft/stream/message HTTP/1.0\r\nHost: localhost\r\n\r\n"));
-
-                assertThat(new String(peer.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
-                        .startsWith("HTTP/1.1 404 ")
-                        .contains("this port serves the HTTP API");
-            }
+            assertThat(RawConnection.exchange(url, "POST /raft/stream/message HTTP/1.0\r\nHost: localhost\r\n\r\n"))
+                    .startsWith("HTTP/1.1 404 ")
+                    .contains("this port serves the HTTP API");
         }
     }
 
@@ -86,10 +72,11 @@ class ApiServerTest {
     void shouldCloseWhenClientStallsMidBody() throws Exception {
         ApiServer server = new ApiServer(url, new RejectingHandler(), Duration.ofMillis(100));
         server.start();
-        try (Socket client = post()) {
+        try (RawConnection client = post()) {
             CompletableFuture.runAsync(server::close).get(60, TimeUnit.SECONDS);
 
-            assertThat(client.isClosed()).isFalse();
+            // Times out unless the server has closed the connection.
+            client.rest();
         }
     }
 }

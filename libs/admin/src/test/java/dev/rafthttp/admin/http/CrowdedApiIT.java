@@ -3,15 +3,13 @@ package dev.rafthttp.admin.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +29,7 @@ class CrowdedApiIT {
 
     private final URI url = FreeUrls.next();
     private final HttpClient http = HttpClient.newHttpClient();
-    private final List<Socket> sockets = new ArrayList<>();
+    private final List<RawConnection> sockets = new ArrayList<>();
     private ApiServer server;
 
     /** For requests to {@code /last}, sends the response headers but never completes the response. */
@@ -61,17 +59,15 @@ class CrowdedApiIT {
 
     @AfterEach
     void close() throws IOException {
-        for (Socket each : sockets) {
-            each.close();
-        }
+        sockets.forEach(RawConnection::close);
         server.close();
     }
 
     private void open(int connections, String request) throws IOException {
         for (int i = 0; i < connections; i++) {
-            Socket socket = new Socket(InetAddress.getLoopbackAddress(), url.getPort());
+            RawConnection socket = RawConnection.to(url);
             sockets.add(socket);
-            socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+            socket.send(request);
         }
     }
 
@@ -89,8 +85,8 @@ class CrowdedApiIT {
     @Test
     void shouldRejectReadersAboveLimit() throws Exception {
         open(READERS, "GET /last HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
-        for (Socket reader : sockets) {
-            assertThat(reader.getInputStream().read()).isEqualTo('H');
+        for (RawConnection reader : sockets) {
+            assertThat(reader.headers()).startsWith("HTTP/1.1 ");
         }
 
         HttpResponse<String> rejected = get("/last");
@@ -104,15 +100,15 @@ class CrowdedApiIT {
     void shouldNotEvictAuthenticatedConnectionForHealthChecks() throws Exception {
         String request = "GET /status HTTP/1.1\r\nHost: localhost\r\n";
         open(1, request + "\r\n");
-        Socket user = sockets.get(0);
-        assertThat(user.getInputStream().read()).isEqualTo('H');
+        RawConnection user = sockets.get(0);
+        assertThat(user.headers()).startsWith("HTTP/1.1 ");
 
         for (int i = 1; i <= 2 * CONNECTIONS; i++) {
             open(1, "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n");
-            assertThat(sockets.get(i).getInputStream().read()).isEqualTo('H');
+            assertThat(sockets.get(i).headers()).startsWith("HTTP/1.1 ");
         }
 
-        user.getOutputStream().write((request + "Connection: close\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
-        assertThat(user.getInputStream()).asString(StandardCharsets.US_ASCII).contains("HTTP/1.1 200 ");
+        user.send(request + "Connection: close\r\n\r\n");
+        assertThat(user.readToEof()).contains("HTTP/1.1 200 ");
     }
 }

@@ -3,10 +3,7 @@ package dev.rafthttp.admin.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.testkit.FreeUrls;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStreamReader;
-import java.net.Socket;
+import dev.rafthttp.testkit.RawConnection;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -51,9 +48,9 @@ class PagedResponseTest {
         return new byte[0];
     }
 
-    private static void awaitPage(BufferedReader lines) throws IOException {
-        for (String line = lines.readLine(); !"page".equals(line); line = lines.readLine()) {
-            assertThat(line).isNotNull();
+    private static void awaitPage(RawConnection client) {
+        while (!client.line().equals("page")) {
+            // Skip the headers and chunk sizes.
         }
     }
 
@@ -62,20 +59,17 @@ class PagedResponseTest {
     void shouldFetchOnePagePerSignal() throws Exception {
         ApiServer server = new ApiServer(url, new Paging(), Duration.ofMillis(100));
         server.start();
-        try (Socket client = new Socket(url.getHost(), url.getPort())) {
-            client.setSoTimeout((int) TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS));
-            client.getOutputStream()
-                    .write("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-            BufferedReader lines =
-                    new BufferedReader(new InputStreamReader(client.getInputStream(), StandardCharsets.US_ASCII));
-            awaitPage(lines);
+        try (RawConnection client = RawConnection.to(url)) {
+            client.send("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n");
+
+            awaitPage(client);
 
             opened.get(TIMEOUT_SECONDS, TimeUnit.SECONDS).signal();
             Runnable turn =
                     Objects.requireNonNull(turns.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS), "no page was scheduled");
             isTurn.set(true);
             turn.run();
-            awaitPage(lines);
+            awaitPage(client);
 
             assertThat(outOfTurn).hasValue(0);
         } finally {

@@ -4,9 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.testkit.FreeUrls;
-import java.net.Socket;
+import dev.rafthttp.testkit.RawConnection;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -47,14 +46,11 @@ class WebGuardTest {
         server.close();
     }
 
-    private String respond(String... headers) throws Exception {
-        try (Socket client = new Socket(url.getHost(), url.getPort())) {
-            client.setSoTimeout(20_000);
-            String request = "POST /v1/faults HTTP/1.1\r\n" + String.join("\r\n", headers)
-                    + "\r\nConnection: close\r\nContent-Length: 0\r\n\r\n";
-            client.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-            return new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        }
+    private String respond(String... headers) {
+        return RawConnection.exchange(
+                url,
+                "POST /v1/faults HTTP/1.1\n" + String.join("\n", headers)
+                        + "\nConnection: close\nContent-Length: 0\n\n");
     }
 
     @ParameterizedTest
@@ -115,13 +111,7 @@ class WebGuardTest {
         server = new ApiServer(own, Optional.empty(), Optional.empty(), api);
         server.start();
 
-        try (Socket client = new Socket(own.getHost(), own.getPort())) {
-            client.setSoTimeout(20_000);
-            client.getOutputStream().write("GET /healthz HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-
-            assertThat(new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
-                    .startsWith("HTTP/1.1 204 ");
-        }
+        assertThat(RawConnection.exchange(own, "GET /healthz HTTP/1.0\r\n\r\n")).startsWith("HTTP/1.1 204 ");
     }
 
     @Test

@@ -5,10 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.RawConnection;
 import dev.rafthttp.testkit.SocketServer;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -197,8 +196,8 @@ class SeveralAddressesTest {
         resources.add(server);
         server.start(socket -> {
             try (socket) {
-                BufferedReader request = new BufferedReader(new InputStreamReader(socket.getInputStream(), US_ASCII));
-                if (request.lines().anyMatch(String::isEmpty) && status != HANG_UP) {
+                RawConnection.readThrough(socket.getInputStream(), "\r\n\r\n");
+                if (status != HANG_UP) {
                     String response = "HTTP/1.1 " + status + " \r\nConnection: close\r\nContent-Length: 0\r\n\r\n";
                     socket.getOutputStream().write(response.getBytes(US_ASCII));
                 }

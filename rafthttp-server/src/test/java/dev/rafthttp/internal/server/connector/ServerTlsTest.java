@@ -11,14 +11,12 @@ import dev.rafthttp.internal.http.ConnectorFactory;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.testkit.RawConnection;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsVersion;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.net.Socket;
-import java.net.SocketException;
-import java.nio.charset.StandardCharsets;
+import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.time.Duration;
@@ -26,7 +24,6 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
-import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
@@ -88,75 +85,60 @@ class ServerTlsTest {
         return connector.getLocalPort();
     }
 
-    private SSLSocket client(int port) throws IOException {
-        SSLSocket socket = (SSLSocket) TlsMaterial.load(ca.mutual(directory, "client", "127.0.0.1"))
-                .newContext()
-                .getSocketFactory()
-                .createSocket("127.0.0.1", port);
-        socket.setSoTimeout(30_000);
-        return socket;
+    private RawConnection client(int port) throws IOException {
+        return RawConnection.to(
+                url(port),
+                TlsMaterial.load(ca.mutual(directory, "client", "127.0.0.1")).newContext());
     }
 
-    private static String get(Socket socket) throws IOException {
-        socket.getOutputStream().write(REQUEST.getBytes(StandardCharsets.US_ASCII));
-        BufferedReader in =
-                new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
-        String status = String.valueOf(in.readLine());
-        for (String line = in.readLine(); line != null && !line.isEmpty(); line = in.readLine()) {
-            // Skip the headers.
-        }
-        return status;
+    private static URI url(int port) {
+        return URI.create("https://127.0.0.1:" + port);
     }
 
-    private static boolean isClosedByServer(Socket socket) throws IOException {
-        socket.setSoTimeout(30_000);
-        try {
-            return socket.getInputStream().read() < 0;
-        } catch (SocketException reset) {
-            return true;
-        }
+    private static int get(RawConnection client) {
+        return client.send(REQUEST).status();
     }
 
     @Test
     void shouldCloseConnectionWhenHandshakeStalls() throws Exception {
         int port = listen(TlsVersion.TLS_1_2);
-        try (SSLSocket whole = client(port);
-                Socket silent = new Socket("127.0.0.1", port);
-                Socket half = new Socket("127.0.0.1", port)) {
+        try (RawConnection whole = client(port);
+                RawConnection silent = RawConnection.to(url(port));
+                RawConnection half = RawConnection.to(url(port))) {
             // The record header and first byte of a 512-byte ClientHello.
-            half.getOutputStream().write(new byte[] {22, 3, 1, 2, 0, 1});
-            assertThat(get(whole)).isEqualTo("HTTP/1.1 204 No Content");
+            half.send(new byte[] {22, 3, 1, 2, 0, 1});
+            assertThat(get(whole)).isEqualTo(204);
 
             stepNanos = AccessLimits.DEFAULT.headerTimeout().toNanos();
 
-            assertThat(isClosedByServer(silent)).isTrue();
-            assertThat(isClosedByServer(half)).isTrue();
-            assertThat(get(whole)).isEqualTo("HTTP/1.1 204 No Content");
+            assertThat(silent.isClosedByPeer()).isTrue();
+            assertThat(half.isClosedByPeer()).isTrue();
+            assertThat(get(whole)).isEqualTo(204);
         }
     }
 
     @Test
     void shouldFallBackToHttp1WhenClientOffersHttp2() throws Exception {
-        try (SSLSocket client = client(listen(TlsVersion.TLS_1_2))) {
-            SSLParameters parameters = client.getSSLParameters();
+        try (RawConnection client = client(listen(TlsVersion.TLS_1_2))) {
+            SSLParameters parameters = client.tls().getSSLParameters();
             parameters.setApplicationProtocols(new String[] {"h2", "http/1.1"});
-            client.setSSLParameters(parameters);
+            client.tls().setSSLParameters(parameters);
 
-            assertThat(get(client)).isEqualTo("HTTP/1.1 204 No Content");
-            assertThat(client.getApplicationProtocol()).isEmpty();
+            assertThat(get(client)).isEqualTo(204);
+            assertThat(client.tls().getApplicationProtocol()).isEmpty();
         }
     }
 
     @Test
     void shouldRejectVersionBelowMinimum() throws Exception {
         int port = listen(TlsVersion.TLS_1_3);
-        try (SSLSocket old = client(port);
-                SSLSocket current = client(port)) {
-            old.setEnabledProtocols(new String[] {"TLSv1.2"});
+        try (RawConnection old = client(port);
+                RawConnection current = client(port)) {
+            old.tls().setEnabledProtocols(new String[] {"TLSv1.2"});
 
-            assertThatThrownBy(() -> get(old)).isInstanceOf(IOException.class);
-            assertThat(get(current)).isEqualTo("HTTP/1.1 204 No Content");
-            assertThat(current.getSession().getProtocol()).isEqualTo("TLSv1.3");
+            assertThatThrownBy(() -> get(old)).isInstanceOf(UncheckedIOException.class);
+            assertThat(get(current)).isEqualTo(204);
+            assertThat(current.tls().getSession().getProtocol()).isEqualTo("TLSv1.3");
         }
     }
 
@@ -171,8 +153,8 @@ class ServerTlsTest {
         SSLContext anonymous = SSLContext.getInstance("TLS");
         anonymous.init(null, trust.getTrustManagers(), null);
 
-        try (Socket client = anonymous.getSocketFactory().createSocket("127.0.0.1", port)) {
-            assertThatThrownBy(() -> get(client)).isInstanceOf(IOException.class);
+        try (RawConnection client = RawConnection.to(url(port), anonymous)) {
+            assertThatThrownBy(() -> get(client)).isInstanceOf(UncheckedIOException.class);
         }
 
         await().untilAsserted(() -> assertThat(failures.warnings())

@@ -7,16 +7,14 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -184,32 +182,26 @@ class KvServerIT {
         URI leader = leader();
         byte[] mebibyte = new byte[1 << 20];
         int mebibytes = 32;
-        try (Socket client = new Socket(leader.getHost(), leader.getPort())) {
-            OutputStream out = client.getOutputStream();
-            out.write(ascii("PUT /kv/key HTTP/1.1\r\nHost: a\r\nConnection: close\r\n"
+        try (RawConnection client = RawConnection.to(leader)) {
+
+            client.send("PUT /kv/key HTTP/1.1\r\nHost: a\r\nConnection: close\r\n"
                     + (isChunked ? "Transfer-Encoding: chunked" : "Content-Length: " + ((long) mebibytes << 20))
-                    + "\r\n\r\n"));
+                    + "\r\n\r\n");
             for (int sent = 0; sent < mebibytes; sent++) {
                 if (isChunked) {
-                    out.write(ascii("100000\r\n"));
-                }
-                out.write(mebibyte);
-                if (isChunked) {
-                    out.write(ascii("\r\n"));
+                    client.sendChunk(mebibyte);
+                } else {
+                    client.send(mebibyte);
                 }
             }
             if (isChunked) {
-                out.write(ascii("0\r\n\r\n"));
+                client.send("0\r\n\r\n");
             }
 
-            assertThat(new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+            assertThat(client.readToEof())
                     .startsWith("HTTP/1.1 413 ")
                     .endsWith("value exceeds the limit of 1048576 bytes\n");
         }
-    }
-
-    private static byte[] ascii(String text) {
-        return text.getBytes(StandardCharsets.US_ASCII);
     }
 
     @Test

@@ -12,8 +12,8 @@ import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;
-import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -209,10 +209,8 @@ final class RaftMember implements AutoCloseable {
     }
 
     /** Opens a connection to the store's API. */
-    Socket connect() throws IOException {
-        Socket socket = new Socket(kvUrl.getHost(), kvUrl.getPort());
-        socket.setSoTimeout(Math.toIntExact(TIMEOUT.toMillis()));
-        return socket;
+    RawConnection connect() throws IOException {
+        return RawConnection.to(kvUrl).readTimeout(TIMEOUT);
     }
 
     void killNode() {

@@ -1,6 +1,5 @@
 package dev.rafthttp.system.clients;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,8 +8,8 @@ import com.google.gson.JsonParser;
 import dev.rafthttp.system.contract.Rule;
 import dev.rafthttp.system.contract.SimulatedCluster;
 import dev.rafthttp.system.contract.Verdict;
+import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -222,7 +221,7 @@ abstract class RaftStoreChecks {
         member.startSidecar();
         member.startNode(program, urls());
         member.status();
-        List<Socket> sockets = new ArrayList<>();
+        List<RawConnection> sockets = new ArrayList<>();
         try {
             member.whileNodeIsSuspended(() -> {
                 for (int i = 0; i < 8; i++) {
@@ -230,14 +229,12 @@ abstract class RaftStoreChecks {
                 }
             });
 
-            for (Socket socket : sockets) {
-                socket.getOutputStream().write("GET /status HTTP/1.1\r\nHost: store\r\n\r\n".getBytes(US_ASCII));
-                assertThat(socket.getInputStream().readNBytes(12)).endsWith(" 200".getBytes(US_ASCII));
+            for (RawConnection socket : sockets) {
+                socket.send("GET /status HTTP/1.1\r\nHost: store\r\n\r\n");
+                assertThat(socket.status()).isEqualTo(200);
             }
         } finally {
-            for (Socket socket : sockets) {
-                socket.close();
-            }
+            sockets.forEach(RawConnection::close);
         }
     }
 

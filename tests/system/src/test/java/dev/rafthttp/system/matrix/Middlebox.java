@@ -1,10 +1,11 @@
 package dev.rafthttp.system.matrix;
 
+import static dev.rafthttp.testkit.RawConnection.readThrough;
+
 import dev.rafthttp.system.matrix.Combination.Route;
 import dev.rafthttp.testkit.SocketServer;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.EOFException;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -132,18 +133,6 @@ final class Middlebox implements AutoCloseable {
         byte[] data = in.readNBytes(count);
         bytes.addAndGet(data.length);
         out.write(data);
-    }
-
-    private static String readThrough(InputStream in, String end) throws IOException {
-        StringBuilder text = new StringBuilder();
-        while (text.indexOf(end, text.length() - end.length()) < 0) {
-            int next = in.read();
-            if (next < 0) {
-                throw new EOFException();
-            }
-            text.append((char) next);
-        }
-        return text.toString();
     }
 
     @Override

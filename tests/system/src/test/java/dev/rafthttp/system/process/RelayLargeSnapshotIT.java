@@ -7,14 +7,13 @@ import com.sun.net.httpserver.HttpServer;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.net.ConnectException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -73,37 +72,23 @@ class RelayLargeSnapshotIT {
     }
 
     /** Connects to the relay, retrying until it is listening. */
-    private static Socket connect(URI frontend) throws IOException {
-        Socket socket = await().atMost(Duration.ofMinutes(5))
-                .ignoreException(ConnectException.class)
-                .until(
-                        () -> new Socket(InetAddress.getByName(frontend.getHost()), frontend.getPort()),
-                        Socket::isConnected);
-        socket.setSoTimeout(60_000);
-        return socket;
+    private static RawConnection connect(URI frontend) throws IOException {
+        return await().atMost(Duration.ofMinutes(5))
+                .ignoreException(UncheckedIOException.class)
+                .until(() -> RawConnection.to(frontend), connection -> true)
+                .readTimeout(Duration.ofMinutes(1));
     }
 
-    private static String send(Socket socket) throws IOException {
+    private static String send(RawConnection socket) throws IOException {
         try (socket) {
-            OutputStream out = socket.getOutputStream();
-            out.write(ascii("POST /raft/snapshot HTTP/1.1\r\nHost: a\r\nX-Etcd-Cluster-ID: cafe\r\n"
-                    + "X-Server-Version: 3.5.0\r\nX-Server-From: b\r\nTransfer-Encoding: chunked\r\n\r\n"));
-            byte[] header = Relays.snapshotHeader();
-            out.write(ascii(Integer.toHexString(header.length) + "\r\n"));
-            out.write(header);
-            out.write(ascii("\r\n"));
+            socket.send("POST /raft/snapshot HTTP/1.1\r\nHost: a\r\nX-Etcd-Cluster-ID: cafe\r\n"
+                    + "X-Server-Version: 3.5.0\r\nX-Server-From: b\r\nTransfer-Encoding: chunked\r\n\r\n");
+            socket.sendChunk(Relays.snapshotHeader());
             byte[] snapshotData = new byte[CHUNK];
             for (long sent = 0; sent < GIB; sent += CHUNK) {
-                out.write(ascii(Integer.toHexString(CHUNK) + "\r\n"));
-                out.write(snapshotData);
-                out.write(ascii("\r\n"));
+                socket.sendChunk(snapshotData);
             }
-            out.write(ascii("0\r\n\r\n"));
-            return new String(socket.getInputStream().readNBytes("HTTP/1.1 204 ".length()), StandardCharsets.US_ASCII);
+            return socket.sendChunk(new byte[0]).headers();
         }
-    }
-
-    private static byte[] ascii(String text) {
-        return text.getBytes(StandardCharsets.US_ASCII);
     }
 }

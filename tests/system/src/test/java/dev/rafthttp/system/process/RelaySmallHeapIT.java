@@ -10,17 +10,14 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Jvm;
-import java.io.BufferedReader;
+import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.net.SocketException;
 import java.net.URI;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,7 +44,7 @@ class RelaySmallHeapIT {
 
     private final URI frontend = Relays.freeUrl();
     private final ExecutorService threads = Executors.newCachedThreadPool();
-    private final List<Socket> sockets = new ArrayList<>();
+    private final List<RawConnection> sockets = new ArrayList<>();
     private HttpServer member;
     private ChildProcess relay;
     private int limit;
@@ -87,9 +84,7 @@ class RelaySmallHeapIT {
 
     @AfterEach
     void close() throws IOException {
-        for (Socket socket : sockets) {
-            socket.close();
-        }
+        sockets.forEach(RawConnection::close);
         relay.close();
         member.stop(0);
         threads.shutdownNow();
@@ -97,8 +92,8 @@ class RelaySmallHeapIT {
 
     /** Returns the POST size limit, parsed from the response to an oversized request. */
     private int limit() throws IOException {
-        Socket socket = send("/raft", Integer.MAX_VALUE, new byte[0], 0);
-        Matcher response = LIMIT.matcher(reader(socket).lines().collect(Collectors.joining("\n")));
+        RawConnection socket = send("/raft", Integer.MAX_VALUE, new byte[0], 0);
+        Matcher response = LIMIT.matcher(socket.readToEof());
         return response.find() ? Integer.parseInt(response.group(1)) : 0;
     }
 
@@ -106,39 +101,24 @@ class RelaySmallHeapIT {
      * Sends a POST with the given initial bytes, zero-padded to the given size. Stops writing if the server rejects the
      * request.
      */
-    private Socket send(String path, long contentLength, byte[] first, int bytes) throws IOException {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), frontend.getPort());
+    private RawConnection send(String path, long contentLength, byte[] first, int bytes) throws IOException {
+        RawConnection socket = RawConnection.to(frontend);
         sockets.add(socket);
-        socket.setSoTimeout((int) TIMEOUT.toMillis());
-        OutputStream out = socket.getOutputStream();
-        out.write(("POST " + path
-                        + " HTTP/1.1\r\nHost: a\r\nX-Etcd-Cluster-ID: cafe\r\n"
-                        + "X-Server-Version: 3.5.0\r\nX-Server-From: b\r\nContent-Length: "
-                        + contentLength + "\r\n\r\n")
-                .getBytes(StandardCharsets.US_ASCII));
+        socket.readTimeout(TIMEOUT);
+
+        socket.send("POST " + path
+                + " HTTP/1.1\r\nHost: a\r\nX-Etcd-Cluster-ID: cafe\r\n"
+                + "X-Server-Version: 3.5.0\r\nX-Server-From: b\r\nContent-Length: "
+                + contentLength + "\r\n\r\n");
         try {
-            out.write(first);
+            socket.send(first);
             for (int sent = first.length; sent < bytes; sent += CHUNK_BYTES) {
-                out.write(new byte[Math.min(CHUNK_BYTES, bytes - sent)]);
+                socket.send(new byte[Math.min(CHUNK_BYTES, bytes - sent)]);
             }
-        } catch (IOException ignored) {
+        } catch (UncheckedIOException ignored) {
             // Ignore the write failure, because the server may have sent a response before closing the connection.
         }
         return socket;
-    }
-
-    private static BufferedReader reader(Socket socket) throws IOException {
-        return new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
-    }
-
-    /** Returns the response status, or "closed" if the connection closes first. Throws on a read timeout. */
-    private static String outcome(Socket socket) throws IOException {
-        try {
-            String line = reader(socket).readLine();
-            return line == null ? "closed" : line.split(" ")[1];
-        } catch (SocketException reset) {
-            return "closed";
-        }
     }
 
     private static Message.Builder message(MessageType type) {
@@ -166,14 +146,14 @@ class RelaySmallHeapIT {
                 .setContext(ByteString.copyFrom(new byte[limit - 100]))
                 .build()
                 .toByteArray();
-        Socket post = send("/raft", large.length, large, large.length);
-        assertThat(outcome(post)).isEqualTo("204");
+        RawConnection post = send("/raft", large.length, large, large.length);
+        assertThat(post.statusOrClosed()).isEqualTo(204);
         post.close();
     }
 
     @Test
     void shouldTerminateAllRequestsAndRecoverWhenOverloaded() throws Exception {
-        Map<String, List<Socket>> all = new TreeMap<>();
+        Map<String, List<RawConnection>> all = new TreeMap<>();
         for (int i = 0; i < 30; i++) {
             all.computeIfAbsent("post", any -> new ArrayList<>())
                     .add(send("/raft", limit, prefixOf(message(MessageType.MsgHeartbeat), limit), limit - 1));
@@ -183,28 +163,25 @@ class RelaySmallHeapIT {
             all.computeIfAbsent("snapshot", any -> new ArrayList<>())
                     .add(send("/raft/snapshot", limit + Long.BYTES, header, limit + Long.BYTES - 1));
         }
-        Map<String, Map<String, Long>> outcomes = new TreeMap<>();
-        for (Map.Entry<String, List<Socket>> each : all.entrySet()) {
-            List<String> statuses = new ArrayList<>();
-            for (Socket socket : each.getValue()) {
+        Map<String, Map<Integer, Long>> outcomes = new TreeMap<>();
+        for (Map.Entry<String, List<RawConnection>> each : all.entrySet()) {
+            List<Integer> statuses = new ArrayList<>();
+            for (RawConnection socket : each.getValue()) {
                 // Send the last byte in case the relay is still reading. The completed body is not a valid message.
                 try {
-                    socket.getOutputStream().write(0);
-                    socket.shutdownOutput();
-                } catch (IOException ignored) {
+                    socket.send(new byte[1]);
+                    socket.endOutput();
+                } catch (UncheckedIOException ignored) {
                     // Expected if the request was already rejected.
                 }
-                statuses.add(outcome(socket));
+                statuses.add(socket.statusOrClosed());
             }
             outcomes.put(
                     each.getKey(),
                     statuses.stream().collect(Collectors.groupingBy(status -> status, Collectors.counting())));
         }
-        assertThat(outcomes.get("post")).as("%s", outcomes).containsKey("503");
-        assertThat(outcomes.get("snapshot"))
-                .as("%s", outcomes)
-                .containsKey("503")
-                .doesNotContainKey("204");
+        assertThat(outcomes.get("post")).as("%s", outcomes).containsKey(503);
+        assertThat(outcomes.get("snapshot")).as("%s", outcomes).containsKey(503).doesNotContainKey(204);
         assertThat(relay.output()).contains("memory limit exceeded");
 
         // Send messages one at a time until they total twice the heap size, to verify that their memory is released.

@@ -19,12 +19,10 @@ import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.testkit.NodeSocket;
-import java.io.BufferedReader;
+import dev.rafthttp.testkit.RawConnection;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.io.OutputStream;
-import java.net.ConnectException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
@@ -52,7 +50,7 @@ class SmallHeapIT extends SidecarFixture {
     private static final String PEER_HEADERS = "X-Server-From: b\r\nX-Server-Version: 3.6.0\r\n"
             + "X-Min-Cluster-Version: 3.0.0\r\nX-Etcd-Cluster-ID: cafe\r\nX-Raft-To: a\r\n";
 
-    private final List<Socket> sockets = new ArrayList<>();
+    private final List<RawConnection> sockets = new ArrayList<>();
     private ChildProcess sidecar;
     private TestNode node;
     private int limit;
@@ -79,52 +77,38 @@ class SmallHeapIT extends SidecarFixture {
 
     @AfterEach
     void closeSockets() throws IOException {
-        for (Socket socket : sockets) {
-            socket.close();
-        }
+        sockets.forEach(RawConnection::close);
     }
 
     /**
      * Sends a POST with the given initial bytes, zero-padded to the given size. Stops writing if the server rejects the
      * request.
      */
-    private Socket send(URI url, String path, String headers, long contentLength, byte[] first, int bytes)
+    private RawConnection send(URI url, String path, String headers, long contentLength, byte[] first, int bytes)
             throws IOException {
-        Socket socket = connect(url);
+        RawConnection socket = connect(url);
         sockets.add(socket);
-        socket.setSoTimeout((int) TIMEOUT.toMillis());
-        OutputStream out = socket.getOutputStream();
-        out.write(("POST " + path + " HTTP/1.1\r\nHost: localhost\r\n" + headers
-                        + "Content-Type: application/octet-stream\r\n" + "Content-Length: " + contentLength
-                        + "\r\n\r\n")
-                .getBytes(StandardCharsets.US_ASCII));
+        socket.readTimeout(TIMEOUT);
+
+        socket.send("POST " + path + " HTTP/1.1\r\nHost: localhost\r\n" + headers
+                + "Content-Type: application/octet-stream\r\n" + "Content-Length: " + contentLength
+                + "\r\n\r\n");
         try {
-            out.write(first);
+            socket.send(first);
             for (int sent = first.length; sent < bytes; sent += CHUNK_BYTES) {
-                out.write(new byte[Math.min(CHUNK_BYTES, bytes - sent)]);
+                socket.send(new byte[Math.min(CHUNK_BYTES, bytes - sent)]);
             }
-        } catch (IOException ignored) {
+        } catch (UncheckedIOException ignored) {
             // Ignore the write failure, because the server may have sent a response before closing the connection.
         }
         return socket;
     }
 
-    private Socket connect(URI url) throws IOException {
+    private RawConnection connect(URI url) throws IOException {
         try {
-            return new Socket(InetAddress.getLoopbackAddress(), url.getPort());
-        } catch (ConnectException e) {
+            return RawConnection.to(url);
+        } catch (UncheckedIOException e) {
             throw new AssertionError("cannot connect to " + url + "; sidecar output: " + sidecar.output(), e);
-        }
-    }
-
-    /** Returns the response status, or "closed" if the connection closes first. Throws on a read timeout. */
-    private static String outcome(Socket socket) throws IOException {
-        try {
-            String line = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII))
-                    .readLine();
-            return line == null ? "closed" : line.split(" ")[1];
-        } catch (SocketException reset) {
-            return "closed";
         }
     }
 
@@ -198,8 +182,8 @@ class SmallHeapIT extends SidecarFixture {
                 .build();
         byte[] body = message.toByteArray();
         await().atMost(AWAIT_TIMEOUT).untilAsserted(() -> {
-            Socket post = send(peerA, "/raft", PEER_HEADERS, body.length, body, body.length);
-            assertThat(outcome(post)).isEqualTo("204");
+            RawConnection post = send(peerA, "/raft", PEER_HEADERS, body.length, body, body.length);
+            assertThat(post.statusOrClosed()).isEqualTo(204);
         });
         assertThat(node.nextMessage()).isEqualTo(message);
     }
@@ -209,17 +193,16 @@ class SmallHeapIT extends SidecarFixture {
         start(nodeA);
         assertThat(limit).isLessThanOrEqualTo((HEAP_MIB << 20) / 8);
 
-        assertThat(outcome(send(peerA, "/raft", PEER_HEADERS, HUGE, new byte[0], HUGE)))
-                .isEqualTo("413");
-        assertThat(outcome(send(peerA, "/raft/snapshot", PEER_HEADERS, HUGE, length(HUGE - 8), HUGE)))
-                .isEqualTo("400");
+        assertThat(send(peerA, "/raft", PEER_HEADERS, HUGE, new byte[0], HUGE).statusOrClosed())
+                .isEqualTo(413);
+        assertThat(send(peerA, "/raft/snapshot", PEER_HEADERS, HUGE, length(HUGE - 8), HUGE)
+                        .statusOrClosed())
+                .isEqualTo(400);
         writeFrame(node.socket(), FromNode.MESSAGE_FIELD_NUMBER, HUGE, 0);
         assertThat(node.nextLoss(DropReason.TOO_LARGE).getDetail()).contains("limit of " + limit);
         assertEnds(beginTransfer(HUGE, 0));
-        Socket stream = send(peerA, "/raft/stream/message", PEER_HEADERS, HUGE, length(HUGE - 8), HUGE);
-        assertThat(stream.getInputStream().readAllBytes())
-                .asString(StandardCharsets.US_ASCII)
-                .startsWith("HTTP/1.1 200");
+        RawConnection stream = send(peerA, "/raft/stream/message", PEER_HEADERS, HUGE, length(HUGE - 8), HUGE);
+        assertThat(stream.readToEof()).startsWith("HTTP/1.1 200");
 
         assertMessagesFlow();
     }
@@ -248,11 +231,11 @@ class SmallHeapIT extends SidecarFixture {
         start(nodeA);
         byte[] request = ("GET / HTTP/1.1\r\n" + "a:b\r\n".repeat(1500)).getBytes(StandardCharsets.US_ASCII);
         for (int i = 0; i < 100; i++) {
-            Socket socket = connect(onPeerPort ? peerA : nodeA);
+            RawConnection socket = connect(onPeerPort ? peerA : nodeA);
             sockets.add(socket);
-            socket.setSoTimeout((int) TIMEOUT.toMillis());
-            socket.getOutputStream().write(request);
-            assertThat(outcome(socket)).isEqualTo("431");
+            socket.readTimeout(TIMEOUT);
+            socket.send(request);
+            assertThat(socket.statusOrClosed()).isEqualTo(431);
         }
 
         assertMessagesFlow();
@@ -264,7 +247,7 @@ class SmallHeapIT extends SidecarFixture {
         // Connect from two source addresses, so that neither reaches the per-address connection limit.
         for (int i = 0; i < HEAP_MIB * 8 + 100; i++) {
             InetAddress source = InetAddress.getByName("127.0.0." + (2 + i % 2));
-            sockets.add(new Socket(InetAddress.getLoopbackAddress(), peerA.getPort(), source, 0));
+            sockets.add(new RawConnection(new Socket(InetAddress.getLoopbackAddress(), peerA.getPort(), source, 0)));
         }
 
         await().atMost(TIMEOUT).until(() -> sidecar.output().contains("too many unauthenticated connections"));
@@ -285,7 +268,7 @@ class SmallHeapIT extends SidecarFixture {
     @Test
     void shouldTerminateAllRequestsAndRecoverWhenOverloaded() throws Exception {
         start(nodeA);
-        Map<String, List<Socket>> all = new TreeMap<>();
+        Map<String, List<RawConnection>> all = new TreeMap<>();
         for (int i = 0; i < 30; i++) {
             all.computeIfAbsent("post", any -> new ArrayList<>())
                     .add(send(peerA, "/raft", PEER_HEADERS, limit, messageHeader(limit), limit - 1));
@@ -298,19 +281,19 @@ class SmallHeapIT extends SidecarFixture {
             all.computeIfAbsent("snapshot", any -> new ArrayList<>())
                     .add(send(peerA, "/raft/snapshot", PEER_HEADERS, limit + 8, length(limit), limit));
         }
-        Map<String, Map<String, Long>> outcomes = new TreeMap<>();
-        for (Map.Entry<String, List<Socket>> each : all.entrySet()) {
-            List<String> statuses = new ArrayList<>();
-            for (Socket socket : each.getValue()) {
+        Map<String, Map<Integer, Long>> outcomes = new TreeMap<>();
+        for (Map.Entry<String, List<RawConnection>> each : all.entrySet()) {
+            List<Integer> statuses = new ArrayList<>();
+            for (RawConnection socket : each.getValue()) {
                 // Send the rest of the body in case the sidecar is still reading. The complete message is malformed or
                 // has no valid recipient.
                 try {
-                    socket.getOutputStream().write(new byte[9]);
-                    socket.shutdownOutput();
-                } catch (IOException ignored) {
+                    socket.send(new byte[9]);
+                    socket.endOutput();
+                } catch (UncheckedIOException ignored) {
                     // Expected if the request was already rejected.
                 }
-                statuses.add(outcome(socket));
+                statuses.add(socket.statusOrClosed());
             }
             outcomes.put(
                     each.getKey(),
@@ -318,7 +301,7 @@ class SmallHeapIT extends SidecarFixture {
         }
         assertThat(outcomes.values().stream().flatMap(each -> each.keySet().stream()))
                 .as("%s", outcomes)
-                .contains("503");
+                .contains(503);
         for (NodeSocket transfer : transfers) {
             try {
                 transfer.write(new byte[1]);

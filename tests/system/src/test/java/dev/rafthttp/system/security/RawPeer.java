@@ -2,18 +2,14 @@ package dev.rafthttp.system.security;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.relay.fixture.Relays;
-import java.io.BufferedReader;
+import dev.rafthttp.testkit.RawConnection;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
-import java.net.Socket;
-import java.net.SocketException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLException;
-import javax.net.ssl.SSLSocket;
 
 /**
  * A raw HTTP client that impersonates a peer of member {@code a}. Opens a new connection for each request.
@@ -52,39 +48,21 @@ record RawPeer(MemberId id, URI url, SSLContext tls, String version) {
         request.writeBytes(ascii(methodAndTarget + " HTTP/1.1\nHost: " + url.getHost() + "\nX-Server-From: " + id
                 + "\nX-Raft-To: " + Relays.A + "\n" + Relays.CLUSTER_HEADERS + headers + "\n\n"));
         request.writeBytes(body);
-        try (Socket socket = connect()) {
-            try {
-                request.writeTo(socket.getOutputStream());
-                return read(new BufferedReader(
-                        new InputStreamReader(socket.getInputStream(), StandardCharsets.ISO_8859_1)));
-            } catch (SSLException | SocketException e) {
-                return new Response(DISCONNECTED, "");
+        boolean isSecure = url.getScheme().equals("https");
+        try (RawConnection connection = isSecure ? RawConnection.to(url, tls) : RawConnection.to(url)) {
+            if (isSecure) {
+                connection.tls().setEnabledProtocols(new String[] {version});
             }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private Socket connect() throws IOException {
-        if (url.getScheme().equals("http")) {
-            return new Socket(url.getHost(), url.getPort());
-        }
-        SSLSocket socket = (SSLSocket) tls.getSocketFactory().createSocket(url.getHost(), url.getPort());
-        socket.setEnabledProtocols(new String[] {version});
-        return socket;
-    }
-
-    private static Response read(BufferedReader in) throws IOException {
-        int status = DISCONNECTED;
-        String location = "";
-        for (String line = in.readLine(); line != null && (!line.isEmpty() || status < 200); line = in.readLine()) {
-            if (line.startsWith("HTTP/1.1 ")) {
-                status = Integer.parseInt(line.split(" ", -1)[1]);
-            } else if (line.startsWith("Location: ")) {
-                location = line.substring("Location: ".length());
+            String response = connection.send(request.toByteArray()).headers();
+            while (response.startsWith("HTTP/1.1 1")) {
+                response = connection.headers();
             }
+            Matcher location = Pattern.compile("\nLocation: (.*)").matcher(response);
+            return new Response(Integer.parseInt(response.split(" ", 3)[1]), location.find() ? location.group(1) : "");
+        } catch (UncheckedIOException e) {
+            RawConnection.requireDisconnect(e);
+            return new Response(DISCONNECTED, "");
         }
-        return new Response(status, location);
     }
 
     private static byte[] ascii(String lines) {
