@@ -10,12 +10,10 @@ import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.ReverseProxy;
 import dev.rafthttp.testkit.ReverseProxy.Configuration;
 import dev.rafthttp.testkit.ReverseProxy.Program;
-import dev.rafthttp.testkit.SocketServer;
+import dev.rafthttp.testkit.TcpProxy;
 import dev.rafthttp.testkit.Toolchains;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -141,21 +139,13 @@ class SnapshotsIT {
         Path data = data(120);
         URI follower = FreeUrls.next();
         AtomicLong carried = new AtomicLong();
-        SocketServer link = closeAfterTest(SocketServer.bind(0));
-        link.start(client -> {
-            try (Socket server = new Socket(follower.getHost(), follower.getPort())) {
-                client.setSoLinger(true, 0);
-                server.setSoLinger(true, 0);
-                link.fork(server, responses -> responses.getInputStream().transferTo(client.getOutputStream()));
-                byte[] buffer = new byte[64 << 10];
-                InputStream in = client.getInputStream();
-                for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
-                    if (carried.addAndGet(count) % (25 * MB) < count) {
-                        link.closeConnections();
-                    }
-                    server.getOutputStream().write(buffer, 0, count);
-                }
+        TcpProxy link = closeAfterTest(new TcpProxy(follower));
+        link.resetOnClose();
+        link.filter(count -> {
+            if (carried.addAndGet(count) % (25 * MB) < count) {
+                link.cut();
             }
+            return true;
         });
         Pair pair = behind(link.url(), follower);
 

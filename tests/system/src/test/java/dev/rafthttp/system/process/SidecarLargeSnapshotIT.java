@@ -15,12 +15,8 @@ import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.testkit.NodeSocket;
-import java.io.IOException;
-import java.io.InputStream;
+import dev.rafthttp.testkit.TcpProxy;
 import java.io.OutputStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,13 +26,11 @@ import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
-import org.eclipse.jetty.util.IO;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -136,69 +130,27 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
     private final class Link implements AutoCloseable {
         static final long BETWEEN_FAULTS = SIZE / (FAULTS + 1);
 
-        private final ServerSocket server =
-                new ServerSocket(linkToB.getPort(), 50, InetAddress.getByName(linkToB.getHost()));
-        private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
+        private final TcpProxy proxy = new TcpProxy(linkToB.getPort(), peerB);
         private final AtomicLong bytes = new AtomicLong();
         private volatile long limit = BETWEEN_FAULTS;
 
-        Link() throws IOException {
-            threads.execute(() -> {
-                while (!server.isClosed()) {
-                    accept();
-                }
-            });
-        }
-
-        private void accept() {
-            Socket from = null;
-            try {
-                from = server.accept();
-                forward(from, new Socket(peerB.getHost(), peerB.getPort()));
-            } catch (IOException e) {
-                IO.close(from);
-            }
-        }
-
-        private synchronized void forward(Socket from, Socket to) throws IOException {
-            for (Socket socket : List.of(from, to)) {
-                sockets.add(socket);
-                socket.setTcpNoDelay(true);
-                socket.setSoLinger(true, 0);
-            }
-            threads.execute(() -> copy(from, to, true));
-            threads.execute(() -> copy(to, from, false));
-        }
-
-        private void copy(Socket from, Socket to, boolean counts) {
-            byte[] buffer = new byte[64 << 10];
-            try (from;
-                    to) {
-                InputStream in = from.getInputStream();
-                for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
-                    if (!counts || bytes.addAndGet(read) < limit) {
-                        to.getOutputStream().write(buffer, 0, read);
-                    }
-                }
-            } catch (IOException reset) {
-                // Closing the sockets propagates the reset to both sides.
-            }
+        Link() {
+            proxy.resetOnClose();
+            proxy.filter(read -> bytes.addAndGet(read) < limit);
         }
 
         boolean isBroken() {
             return bytes.get() >= limit;
         }
 
-        synchronized void reset(long nextLimit) {
-            sockets.forEach(IO::close);
-            sockets.clear();
+        void reset(long nextLimit) {
+            proxy.cut();
             limit = nextLimit;
         }
 
         @Override
-        public void close() throws IOException {
-            server.close();
-            reset(0);
+        public void close() {
+            proxy.close();
         }
     }
 }

@@ -18,18 +18,14 @@ import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.testkit.NodeSocket;
-import dev.rafthttp.testkit.SocketServer;
-import java.io.IOException;
-import java.io.InputStream;
-import java.net.Socket;
+import dev.rafthttp.testkit.TcpProxy;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Silences the link between node a and its sidecar without closing it, as a failed cable or firewall does. */
 class SilentNodeLinkIT extends SidecarFixture {
-    private final SocketServer link = SocketServer.bind(0);
-    private volatile CompletableFuture<Void> repaired = CompletableFuture.completedFuture(null);
+    private final TcpProxy link = new TcpProxy(nodeA);
 
     @Test
     void shouldReportMemberUnreachableAndCompletePendingCallsWhenLinkGoesSilent() throws Exception {
@@ -48,7 +44,7 @@ class SilentNodeLinkIT extends SidecarFixture {
                 a.sendSnapshot(Envelope.of(Sidecars.snapshot(0)), new GeneratedData(1, 1 << 20), 1 << 20);
         b.nextOffer();
 
-        repaired = new CompletableFuture<>();
+        link.silent(true);
         a.send(Sidecars.message(1));
         CompletableFuture<Void> change = a.removePeer(MemberId.parse("c"));
         NodeSocket incoming = b.sendSnapshot(Envelope.of(toA(Sidecars.snapshot(100))));
@@ -65,7 +61,7 @@ class SilentNodeLinkIT extends SidecarFixture {
         b.send(toA(Sidecars.message(2)));
         assertThat(b.nextLoss(DropReason.UNREACHABLE).getMember()).isEqualTo(Sidecars.A.value());
 
-        repaired.complete(null);
+        link.silent(false);
 
         assertThat(change).as("repeated in the next session").succeedsWithin(AWAIT_TIMEOUT);
         Message later = toA(Sidecars.message(3));
@@ -83,13 +79,9 @@ class SilentNodeLinkIT extends SidecarFixture {
     }
 
     private ChildProcess startSidecarBehindLink() {
-        running.add(() -> repaired.complete(null));
+
         running.add(link);
-        link.start(node -> {
-            Socket sidecar = new Socket(nodeA.getHost(), nodeA.getPort());
-            link.fork(sidecar, from -> copy(from, node));
-            copy(node, sidecar);
-        });
+
         ChildProcess sidecar = Jvm.rafthttp(List.of(
                         "sidecar",
                         "--member-id=a",
@@ -101,20 +93,5 @@ class SilentNodeLinkIT extends SidecarFixture {
                 .start(directory.resolve("a.log"));
         running.add(sidecar);
         return sidecar.awaitHealthy(nodeA);
-    }
-
-    /** Forwards neither data nor the end of the connection while the link is silent. */
-    private void copy(Socket from, Socket to) throws IOException {
-        byte[] buffer = new byte[16 << 10];
-        try {
-            InputStream in = from.getInputStream();
-            for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
-                repaired.join();
-                to.getOutputStream().write(buffer, 0, read);
-            }
-        } finally {
-            repaired.join();
-            to.close();
-        }
     }
 }
