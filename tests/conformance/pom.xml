@@ -64,6 +64,11 @@
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-testkit</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <scope>compile</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -3,18 +3,15 @@ package dev.rafthttp.bench.link;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.session.FromNode;
 import dev.rafthttp.session.Hello;
-import dev.rafthttp.session.Ping;
 import dev.rafthttp.session.RaftMessage;
 import dev.rafthttp.session.ToNode;
-import java.io.BufferedInputStream;
-import java.io.DataInputStream;
+import dev.rafthttp.testkit.NodeSocket;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -22,29 +19,23 @@ import java.net.StandardSocketOptions;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
-import java.nio.charset.StandardCharsets;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's session with a sidecar. It has no queues and never reconnects, so that a benchmark measures the sidecar
- * rather than a client. Thread-safe.
+ * Sends and receives messages on a {@link NodeSocket} without copying their entries, so that a benchmark measures the
+ * sidecar rather than a client. Thread-safe.
  */
 final class NodeSession implements AutoCloseable {
     private static final int READ_BYTES = 128 << 10;
-    private static final int END_OF_HEADERS = 0x0d0a0d0a;
-    private static final String UPGRADE =
-            "GET /v1/session HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: rafthttp-session\r\n\r\n";
 
     private static final int MESSAGE_TAG = FromNode.MESSAGE_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
     private static final int MEMBER_TAG = RaftMessage.MEMBER_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT;
     private static final int RAFTPB_TAG = RaftMessage.RAFTPB_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
     private final SocketChannel socket;
-    private final DataInputStream in;
-    private final CountDownLatch closed = new CountDownLatch(1);
+    private final NodeSocket session;
+    private volatile boolean closed;
 
     /** Guarded by this. */
     private final FrameBuffer frames = new FrameBuffer();
@@ -54,48 +45,17 @@ final class NodeSession implements AutoCloseable {
         try {
             socket = SocketChannel.open(new InetSocketAddress(sidecar.getHost(), sidecar.getPort()));
             socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
-            in = new DataInputStream(new BufferedInputStream(socket.socket().getInputStream(), READ_BYTES));
-            write(StandardCharsets.US_ASCII.encode(UPGRADE));
-            int lastFour = 0;
-            while (lastFour != END_OF_HEADERS) {
-                lastFour = lastFour << Byte.SIZE | in.readUnsignedByte();
-            }
-            write(FromNode.newBuilder()
-                    .setHello(Hello.newBuilder().setMember(member.value()).setCluster(SidecarProcess.CLUSTER))
+            session = NodeSocket.open(socket.socket(), READ_BYTES);
+            session.attach(Hello.newBuilder()
+                    .setMember(member.value())
+                    .setCluster(SidecarProcess.CLUSTER)
                     .build());
-            // Wait for the welcome.
-            next();
         } catch (IOException e) {
             throw new UncheckedIOException("cannot connect to the sidecar at " + sidecar, e);
         }
-        start("node-reader", () -> read(received));
-        start("node-pings", this::ping);
-    }
-
-    private interface Loop {
-        void run() throws IOException, InterruptedException;
-    }
-
-    private void start(String name, Loop loop) {
-        Thread thread = new Thread(
-                () -> {
-                    try {
-                        loop.run();
-                    } catch (IOException | UncheckedIOException | InterruptedException e) {
-                        if (closed.getCount() > 0) {
-                            throw new IllegalStateException("the session with the sidecar failed", e);
-                        }
-                    }
-                },
-                name);
-        thread.setDaemon(true);
-        thread.start();
-    }
-
-    private void ping() throws InterruptedException {
-        while (!closed.await(1, TimeUnit.SECONDS)) {
-            write(FromNode.newBuilder().setPing(Ping.getDefaultInstance()).build());
-        }
+        Thread reader = new Thread(() -> read(received), "node-reader");
+        reader.setDaemon(true);
+        reader.start();
     }
 
     /** Buffers a message. Encodes the frame by hand, because the generated code would copy the entries. */
@@ -123,16 +83,13 @@ final class NodeSession implements AutoCloseable {
         frames.putVarint(value);
     }
 
-    private synchronized void write(FromNode frame) {
-        frames.putVarint(frame.getSerializedSize());
-        frames.putMessage(frame, frame.getSerializedSize());
-        flush();
-    }
-
     synchronized void flush() {
         try {
-            for (@Nullable ByteBuffer segment = frames.next(); segment != null; segment = frames.next()) {
-                write(segment);
+            // Hold the session's monitor, so that no ping is written in the middle of a frame.
+            synchronized (session) {
+                for (@Nullable ByteBuffer segment = frames.next(); segment != null; segment = frames.next()) {
+                    write(segment);
+                }
             }
         } catch (IOException e) {
             throw new UncheckedIOException("failed to write to the sidecar", e);
@@ -147,24 +104,23 @@ final class NodeSession implements AutoCloseable {
     }
 
     /** Ignores losses, because the load generator reports any lost messages. */
-    private void read(Consumer<Message> received) throws IOException {
-        while (true) {
-            ToNode frame = next();
-            if (frame.hasMessage()) {
-                received.accept(Message.parseFrom(aliasing(frame.getMessage().getRaftpb())));
+    private void read(Consumer<Message> received) {
+        try {
+            while (true) {
+                ToNode frame = session.read();
+                if (frame.hasMessage()) {
+                    received.accept(
+                            Message.parseFrom(aliasing(frame.getMessage().getRaftpb())));
+                } else if (frame.hasGoodbye()) {
+                    throw new IOException("the sidecar ended the session: "
+                            + frame.getGoodbye().getDetail());
+                }
+            }
+        } catch (IOException e) {
+            if (!closed) {
+                throw new UncheckedIOException("the session with the sidecar failed", e);
             }
         }
-    }
-
-    private ToNode next() throws IOException {
-        byte[] bytes = new byte[CodedInputStream.readRawVarint32(in.readUnsignedByte(), in)];
-        in.readFully(bytes);
-        ToNode frame = ToNode.parseFrom(aliasing(UnsafeByteOperations.unsafeWrap(bytes)));
-        if (frame.hasGoodbye()) {
-            throw new IOException(
-                    "the sidecar ended the session: " + frame.getGoodbye().getDetail());
-        }
-        return frame;
     }
 
     private static CodedInputStream aliasing(ByteString bytes) {
@@ -175,9 +131,9 @@ final class NodeSession implements AutoCloseable {
 
     @Override
     public void close() {
-        closed.countDown();
+        closed = true;
         try {
-            socket.close();
+            session.close();
         } catch (IOException e) {
             throw new UncheckedIOException("failed to close socket", e);
         }

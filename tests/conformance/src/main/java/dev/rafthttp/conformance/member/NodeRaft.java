@@ -1,29 +1,24 @@
 package dev.rafthttp.conformance.member;
 
+import static org.awaitility.Awaitility.await;
+
 import com.google.protobuf.ByteString;
-import dev.rafthttp.conformance.wire.HttpConnection;
-import dev.rafthttp.conformance.wire.Request;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.session.FetchSnapshot;
 import dev.rafthttp.session.FromNode;
 import dev.rafthttp.session.Hello;
 import dev.rafthttp.session.Member;
 import dev.rafthttp.session.Membership;
-import dev.rafthttp.session.Ping;
 import dev.rafthttp.session.RaftMessage;
 import dev.rafthttp.session.Result;
 import dev.rafthttp.session.SnapshotOffer;
 import dev.rafthttp.session.ToNode;
-import java.io.ByteArrayOutputStream;
-import java.io.EOFException;
+import dev.rafthttp.session.Welcome;
+import dev.rafthttp.testkit.NodeSocket;
 import java.io.IOException;
-import java.io.InputStream;
+import java.net.URI;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -31,99 +26,63 @@ import java.util.function.Consumer;
 /** Simulates the Raft node behind a sidecar. It exchanges messages over a session, and accepts every snapshot. */
 public final class NodeRaft implements Raft {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
-    private static final Request UPGRADE =
-            new Request("GET", "/v1/session").with("Connection", "Upgrade").with("Upgrade", "rafthttp-session");
 
-    private final int port;
+    private final NodeSocket.Address address;
     private final Ids ids;
     private final Consumer<Delivery> delivered;
     private final BlockingQueue<Result> membershipResults = new LinkedBlockingQueue<>();
-    private final ScheduledExecutorService pings = Executors.newSingleThreadScheduledExecutor();
 
     /** Held while the node is paused. */
     private final Semaphore reading = new Semaphore(1);
 
-    private final StreamFollower session;
-    private final Future<?> pinging;
+    private final NodeSocket session;
+    private final Welcome welcome;
 
     NodeRaft(int port, Ids ids, Consumer<Delivery> delivered) throws IOException, InterruptedException {
-        this.port = port;
+        address = NodeSocket.Address.of(URI.create("http://127.0.0.1:" + port));
         this.ids = ids;
         this.delivered = delivered;
-        session = new StreamFollower(port, UPGRADE, this::hello, this::receive);
-        session.awaitAttached(TIMEOUT);
-        pinging = pings.scheduleWithFixedDelay(this::ping, 0, 1, TimeUnit.SECONDS);
+        session = await("the node API")
+                .atMost(TIMEOUT)
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> NodeSocket.open(address), opened -> true);
+        welcome = session.attach(Hello.newBuilder()
+                .setMember(ids.member())
+                .setCluster(ids.cluster())
+                .build());
+        Thread reader = new Thread(this::read, "node-reader");
+        reader.setDaemon(true);
+        reader.start();
     }
 
-    private StreamFollower.Source hello(HttpConnection connection) throws IOException {
-        InputStream in = StreamFollower.body(connection, 101);
-        connection.write(encode(FromNode.newBuilder()
-                .setHello(Hello.newBuilder().setMember(ids.member()).setCluster(ids.cluster()))));
-        long id = expect(ToNode.FrameCase.WELCOME, read(in)).getWelcome().getSession();
-        return () -> nextMessage(in, id);
-    }
-
-    private byte[] nextMessage(InputStream in, long sessionId) throws IOException {
-        while (true) {
-            ToNode frame = read(in);
-            if (frame.hasMessage()) {
-                return frame.getMessage().getRaftpb().toByteArray();
-            } else if (frame.hasSnapshotOffer()) {
-                return fetch(sessionId, frame.getSnapshotOffer());
-            } else if (frame.hasMembershipResult()) {
-                membershipResults.add(frame.getMembershipResult());
+    private void read() {
+        try (session) {
+            while (true) {
+                ToNode frame = session.read();
+                if (frame.hasMessage()) {
+                    receive(frame.getMessage().getRaftpb().toByteArray());
+                } else if (frame.hasSnapshotOffer()) {
+                    receive(fetch(frame.getSnapshotOffer()));
+                } else if (frame.hasMembershipResult()) {
+                    membershipResults.add(frame.getMembershipResult());
+                }
             }
+        } catch (IOException ended) {
+            // Expected when the member stops. An earlier end fails the next case that needs the node.
         }
     }
 
     /** Accepts a snapshot, and returns its MsgSnap as the peer sent it. */
-    private byte[] fetch(long sessionId, SnapshotOffer offer) throws IOException {
-        ByteString data = ByteString.EMPTY;
-        try (HttpConnection connection = HttpConnection.to(port)) {
-            connection.send(UPGRADE);
-            InputStream in = StreamFollower.body(connection, 101);
-            connection.write(encode(FromNode.newBuilder()
-                    .setFetchSnapshot(
-                            FetchSnapshot.newBuilder().setSession(sessionId).setId(offer.getId()))));
-            for (ToNode frame = read(in); !frame.hasEnd(); frame = read(in)) {
-                data = data.concat(expect(ToNode.FrameCase.CHUNK, frame).getChunk());
-            }
-            connection.write(encode(FromNode.newBuilder().setResult(Result.getDefaultInstance())));
+    private byte[] fetch(SnapshotOffer offer) throws IOException {
+        ByteString.Output data = ByteString.newOutput();
+        try (NodeSocket transfer = NodeSocket.open(address)) {
+            transfer.beginFetch(welcome, offer).finishFetch(data, "");
         }
         Message.Builder message = Message.parseFrom(offer.getMessage().getRaftpb()).toBuilder();
-        if (offer.getInline() && !data.isEmpty()) {
-            message.getSnapshotBuilder().setData(data);
+        if (offer.getInline() && data.size() > 0) {
+            message.getSnapshotBuilder().setData(data.toByteString());
         }
         return message.build().toByteArray();
-    }
-
-    private static ToNode read(InputStream in) throws IOException {
-        ToNode frame = ToNode.parseDelimitedFrom(in);
-        if (frame == null) {
-            throw new EOFException("the sidecar closed the connection");
-        }
-        return frame;
-    }
-
-    private static ToNode expect(ToNode.FrameCase kind, ToNode frame) throws IOException {
-        if (frame.getFrameCase() != kind) {
-            throw new IOException("expected a " + kind + " frame, but got " + frame);
-        }
-        return frame;
-    }
-
-    private static byte[] encode(FromNode.Builder frame) throws IOException {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        frame.build().writeDelimitedTo(bytes);
-        return bytes.toByteArray();
-    }
-
-    private void ping() {
-        try {
-            session.write(encode(FromNode.newBuilder().setPing(Ping.getDefaultInstance())));
-        } catch (IOException ended) {
-            // The reading thread opens another session.
-        }
     }
 
     private void receive(byte[] message) {
@@ -143,10 +102,11 @@ public final class NodeRaft implements Raft {
 
     /** Submits a message for the implementation to send. */
     public void send(byte[] message) throws IOException {
-        session.write(encode(FromNode.newBuilder()
+        session.write(FromNode.newBuilder()
                 .setMessage(RaftMessage.newBuilder()
                         .setMember(Message.parseFrom(message).getTo())
-                        .setRaftpb(ByteString.copyFrom(message)))));
+                        .setRaftpb(ByteString.copyFrom(message)))
+                .build());
     }
 
     @Override
@@ -161,9 +121,10 @@ public final class NodeRaft implements Raft {
 
     @Override
     public void removeOther(long term) throws IOException, InterruptedException {
-        session.write(encode(FromNode.newBuilder()
+        session.write(FromNode.newBuilder()
                 .setMembership(Membership.newBuilder()
-                        .addMembers(Member.newBuilder().setId(ids.other()).setStatus(Member.Status.STATUS_REMOVED)))));
+                        .addMembers(Member.newBuilder().setId(ids.other()).setStatus(Member.Status.STATUS_REMOVED)))
+                .build());
         Result result = membershipResults.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         if (result == null || !result.getError().isEmpty()) {
             throw new IOException("failed to remove member: " + (result == null ? "no response" : result.getError()));
@@ -172,8 +133,7 @@ public final class NodeRaft implements Raft {
 
     @Override
     public void close() throws IOException {
-        pinging.cancel(false);
-        pings.shutdown();
+
         session.close();
     }
 }

@@ -27,7 +27,7 @@ final class RelayedRaft implements Raft {
             throws IOException, InterruptedException {
         this.delivered = delivered;
         for (StreamKind kind : StreamKind.values()) {
-            StreamFollower follower = StreamFollower.ofStream(
+            StreamFollower follower = new StreamFollower(
                     port,
                     request.apply(kind),
                     body -> new FrameReader(body, kind, ids.peer(), ids.member()),

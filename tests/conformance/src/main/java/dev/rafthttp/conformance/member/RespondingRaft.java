@@ -36,7 +36,7 @@ final class RespondingRaft implements Raft {
             throws IOException, InterruptedException {
         this.ids = ids;
         this.peer = peer;
-        this.follower = StreamFollower.ofStream(
+        this.follower = new StreamFollower(
                 port,
                 request,
                 body -> new FrameReader(body, StreamKind.MESSAGE, ids.member(), ids.peer()),

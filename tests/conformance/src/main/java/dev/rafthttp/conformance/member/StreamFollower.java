@@ -12,7 +12,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads messages from a streaming response or a session on a dedicated thread and reconnects when it ends. The connection
+ * Reads messages from a streaming response on a dedicated thread and reconnects when it ends. The connection
  * is guarded by {@code this}.
  */
 final class StreamFollower implements AutoCloseable {
@@ -21,41 +21,16 @@ final class StreamFollower implements AutoCloseable {
 
     private final int port;
     private final Request request;
-    private final Handshake handshake;
+    private final Function<InputStream, FrameReader> frames;
     private final Consumer<byte[]> messages;
     private final Thread thread = new Thread(this::run, "tail");
     private @Nullable HttpConnection connection;
     private boolean isClosed;
 
-    /** Continues a connection after its request has been sent. */
-    interface Handshake {
-        Source complete(HttpConnection connection) throws IOException;
-    }
-
-    /** Returns the next encoded message. */
-    interface Source {
-        byte[] next() throws IOException;
-    }
-
-    /** Follows a stream of the peer protocol. */
-    static StreamFollower ofStream(
-            int port, Request request, Function<InputStream, FrameReader> frames, Consumer<byte[]> messages) {
-        return new StreamFollower(port, request, opened -> frames.apply(body(opened, 200))::next, messages);
-    }
-
-    /** Reads the response's headers, and returns what follows them. Throws if the status is not the expected one. */
-    static InputStream body(HttpConnection opened, int status) throws IOException {
-        Headers headers = opened.readHeaders();
-        if (headers.status() != status) {
-            throw new IOException("request rejected: " + headers.start());
-        }
-        return opened.body(headers);
-    }
-
-    StreamFollower(int port, Request request, Handshake handshake, Consumer<byte[]> messages) {
+    StreamFollower(int port, Request request, Function<InputStream, FrameReader> frames, Consumer<byte[]> messages) {
         this.port = port;
         this.request = request;
-        this.handshake = handshake;
+        this.frames = frames;
         this.messages = messages;
         thread.setDaemon(true);
         thread.start();
@@ -74,7 +49,11 @@ final class StreamFollower implements AutoCloseable {
     }
 
     private void read(HttpConnection opened) throws IOException {
-        Source reader = handshake.complete(opened);
+        Headers headers = opened.readHeaders();
+        if (headers.status() != 200) {
+            throw new IOException("request rejected: " + headers.start());
+        }
+        FrameReader reader = frames.apply(opened.body(headers));
         opened.setReadTimeout(SILENCE);
         if (attach(opened)) {
             while (true) {
@@ -106,14 +85,6 @@ final class StreamFollower implements AutoCloseable {
             isClosed = true;
             Thread.currentThread().interrupt();
         }
-    }
-
-    /** Writes to the current connection. Throws if there is none. */
-    synchronized void write(byte[] bytes) throws IOException {
-        if (connection == null) {
-            throw new IOException("not connected to port " + port);
-        }
-        connection.write(bytes);
     }
 
     /** Waits until the stream is established. */
