@@ -8,8 +8,8 @@ import dev.rafthttp.kvstore.kv.KvNode;
 import dev.rafthttp.kvstore.kv.KvServer;
 import dev.rafthttp.kvstore.kv.KvStore;
 import dev.rafthttp.kvstore.kv.Replica;
-import dev.rafthttp.kvstore.load.WriteLoad;
 import dev.rafthttp.kvstore.load.WriteStats;
+import dev.rafthttp.kvstore.load.WriterPool;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -84,7 +84,7 @@ final class Demo {
                 + options.duration().toSeconds() + " s, seed " + options.seed());
         leader(cluster);
 
-        WriteLoad load = new WriteLoad(
+        WriterPool load = new WriterPool(
                 options.writers(), () -> cluster.leader().map(KvStore.class::cast), stats, timer, options.seed());
         long start = System.nanoTime();
         Progress progress = new Progress(cluster, stats, out, start);
@@ -138,7 +138,7 @@ final class Demo {
         return pause;
     }
 
-    private Summary summarize(KvCluster cluster, WriteLoad load, Duration elapsed, Duration failoverPause)
+    private Summary summarize(KvCluster cluster, WriterPool load, Duration elapsed, Duration failoverPause)
             throws StoppedException {
         List<String> problems = new ArrayList<>(load.failures());
         stop.await(() -> isCaughtUp(cluster), timeout);

@@ -10,8 +10,8 @@ import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.kvstore.kv.KvNode;
 import dev.rafthttp.kvstore.kv.KvStore;
 import dev.rafthttp.kvstore.kv.Replica;
-import dev.rafthttp.kvstore.load.WriteLoad;
 import dev.rafthttp.kvstore.load.WriteStats;
+import dev.rafthttp.kvstore.load.WriterPool;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
@@ -106,7 +106,7 @@ class NodeProcessIT {
         }
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
         WriteStats stats = new WriteStats();
-        WriteLoad load = new WriteLoad(WRITERS, this::leaderStore, stats, timer, seed);
+        WriterPool load = new WriterPool(WRITERS, this::leaderStore, stats, timer, seed);
         load.start();
 
         restartFollowerFromSnapshot();
@@ -161,7 +161,7 @@ class NodeProcessIT {
 
         // Catch up from a snapshot.
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
-        WriteLoad load = new WriteLoad(WRITERS, this::leaderStore, new WriteStats(), timer, seed);
+        WriterPool load = new WriterPool(WRITERS, this::leaderStore, new WriteStats(), timer, seed);
         load.start();
         String restarted = stopFollowerUntilItNeedsSnapshot();
         load.stop();

@@ -12,11 +12,11 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
 
 /** A set of concurrent writers. Not thread-safe. */
-public final class WriteLoad {
+public final class WriterPool {
     private final List<Writer> writers = new ArrayList<>();
 
     /** @param leader supplies the current leader, if known */
-    public WriteLoad(
+    public WriterPool(
             int count,
             Supplier<Optional<KvStore>> leader,
             WriteStats stats,
