@@ -1,11 +1,27 @@
 package dev.rafthttp.interop;
 
+import java.nio.file.Path;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs all scenarios with one relay per member. */
 @Tag("etcd")
-class RelayEachEtcdIT extends RelayInterop {
-    RelayEachEtcdIT() {
-        super(Topology.Form.RELAY_EACH);
+class RelayEachEtcdIT {
+    @AutoClose
+    private static final ClusterScenarios SCENARIOS = new ClusterScenarios(Topology.Form.RELAY_EACH);
+
+    @TempDir(factory = InMemoryTempDirFactory.class, cleanup = CleanupMode.ON_SUCCESS)
+    private static Path directory;
+
+    @ParameterizedTest
+    @EnumSource(
+            mode = EnumSource.Mode.EXCLUDE,
+            names = {"CERTIFICATE_RENEWAL"})
+    void shouldStayConsistent(ClusterScenarios.Scenario scenario) {
+        SCENARIOS.run(scenario, directory);
     }
 }
