@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.client;
 
 import dev.rafthttp.Lane;
+import dev.rafthttp.fixture.StreamBodies;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.FrameLimits;
@@ -11,7 +12,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
@@ -94,7 +94,7 @@ final class ScriptedResponse {
                 : new MessageEncoder();
         FrameBuffer buffer = new FrameBuffer();
         messages.forEach(message -> encoder.encode(message, buffer));
-        return drain(buffer);
+        return StreamBodies.bytes(buffer);
     }
 
     static byte[] linkHeartbeat(Lane lane) {
@@ -103,16 +103,6 @@ final class ScriptedResponse {
                 ? new MsgAppV2Encoder(Transports.REMOTE.value(), Transports.LOCAL.value(), FrameLimits.DEFAULT)
                 : new MessageEncoder();
         encoder.encodeLinkHeartbeat(buffer);
-        return drain(buffer);
-    }
-
-    private static byte[] drain(FrameBuffer buffer) {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        for (ByteBuffer piece = buffer.next(); piece != null; piece = buffer.next()) {
-            byte[] bytes = new byte[piece.remaining()];
-            piece.get(bytes);
-            out.writeBytes(bytes);
-        }
-        return out.toByteArray();
+        return StreamBodies.bytes(buffer);
     }
 }

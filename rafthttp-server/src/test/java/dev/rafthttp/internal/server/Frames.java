@@ -2,6 +2,7 @@ package dev.rafthttp.internal.server;
 
 import com.google.protobuf.UnknownFieldSet;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.fixture.StreamBodies;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.FrameLimits;
@@ -9,8 +10,6 @@ import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.codec.MsgAppV2Encoder;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import java.io.ByteArrayOutputStream;
-import java.nio.ByteBuffer;
 
 /** Encodes the frames of one stream from peer 2 to member 1. */
 final class Frames {
@@ -58,7 +57,7 @@ final class Frames {
         for (Message message : messages) {
             encoder.encode(message, buffer);
         }
-        return bytes(buffer);
+        return StreamBodies.bytes(buffer);
     }
 
     byte[] linkHeartbeats(int count) {
@@ -66,16 +65,6 @@ final class Frames {
         for (int i = 0; i < count; i++) {
             encoder.encodeLinkHeartbeat(buffer);
         }
-        return bytes(buffer);
-    }
-
-    private static byte[] bytes(FrameBuffer buffer) {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        for (ByteBuffer piece = buffer.next(); piece != null; piece = buffer.next()) {
-            byte[] bytes = new byte[piece.remaining()];
-            piece.get(bytes);
-            out.writeBytes(bytes);
-        }
-        return out.toByteArray();
+        return StreamBodies.bytes(buffer);
     }
 }

@@ -13,6 +13,7 @@ import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.GoldenStream;
+import dev.rafthttp.fixture.StreamBodies;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.MessageEncoder;
@@ -24,7 +25,6 @@ import dev.rafthttp.internal.server.DialingPeer.ResponseHeaders;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import java.io.ByteArrayOutputStream;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -101,13 +101,7 @@ class PullStreamTest {
     private static byte[] frames(List<Message> messages) {
         FrameBuffer buffer = new FrameBuffer();
         messages.forEach(each -> new MessageEncoder().encode(each, buffer));
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        for (ByteBuffer piece = buffer.next(); piece != null; piece = buffer.next()) {
-            byte[] bytes = new byte[piece.remaining()];
-            piece.get(bytes);
-            out.writeBytes(bytes);
-        }
-        return out.toByteArray();
+        return StreamBodies.bytes(buffer);
     }
 
     private static byte[] frames(Message... messages) {
