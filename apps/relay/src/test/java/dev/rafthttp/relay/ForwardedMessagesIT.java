@@ -3,7 +3,6 @@ package dev.rafthttp.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ApiSettings;
@@ -129,20 +128,9 @@ class ForwardedMessagesIT {
     }
 
     /** Starts a transport that simulates an etcd member. */
-    private JettyRaftTransport member(MemberId id, Map<MemberId, URI> frontends, RecordingCallback nodeQueue) {
-        URI target = targets.get(id);
-        JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
-                .advertisedUrls(List.of(frontends.get(id)))
-                .peerDialect(Dialect.ETCD)
-                .listen(target.getHost(), target.getPort())
-                .build(nodeQueue);
+    private JettyRaftTransport member(MemberId id, Map<MemberId, URI> frontends, RecordingCallback inbox) {
+        JettyRaftTransport transport = Relays.startEtcdMember(id, targets.get(id), frontends, inbox);
         running.add(0, transport);
-        frontends.forEach((peer, frontend) -> {
-            if (!peer.equals(id)) {
-                transport.addPeer(peer, List.of(frontend));
-            }
-        });
-        transport.start();
         return transport;
     }
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonParser;
-import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
@@ -71,18 +70,8 @@ class RelayEventsIT {
 
     /** Starts a transport that simulates an etcd member. */
     private JettyRaftTransport startMember(MemberId id, URI listen) {
-        JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
-                .advertisedUrls(List.of(frontends.get(id)))
-                .peerDialect(Dialect.ETCD)
-                .listen(listen.getHost(), listen.getPort())
-                .build(new RecordingCallback());
+        JettyRaftTransport transport = Relays.startEtcdMember(id, listen, frontends, new RecordingCallback());
         running.add(0, transport);
-        frontends.forEach((peer, frontend) -> {
-            if (!peer.equals(id)) {
-                transport.addPeer(peer, List.of(frontend));
-            }
-        });
-        transport.start();
         return transport;
     }
 

@@ -3,7 +3,6 @@ package dev.rafthttp.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
@@ -186,15 +185,12 @@ class RelayRotationIT {
         return processFiles.files().withRenewal(renewal);
     }
 
-    private JettyRaftTransport member(MemberId id, MemberId other, URI peerFrontend, RecordingCallback nodeQueue)
+    private JettyRaftTransport member(MemberId id, MemberId other, URI peerFrontend, RecordingCallback inbox)
             throws IOException {
-        JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
-                .peerDialect(Dialect.ETCD)
+        JettyRaftTransport transport = Relays.etcdMember(id, other, peerFrontend)
                 .tls(tls("member-" + id, NEVER))
                 .unreachableTimeout(TIMEOUT)
-                .listen("127.0.0.1", 0)
-                .build(nodeQueue);
-        transport.addPeer(other, List.of(peerFrontend));
+                .build(inbox);
         transport.start();
         return transport;
     }

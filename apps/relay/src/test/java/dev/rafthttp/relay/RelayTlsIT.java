@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ApiSettings;
@@ -93,15 +92,12 @@ class RelayTlsIT {
     }
 
     private JettyRaftTransport member(
-            MemberId id, URI frontend, MemberId other, URI peerFrontend, RecordingCallback nodeQueue) {
-        JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
+            MemberId id, URI frontend, MemberId other, URI peerFrontend, RecordingCallback inbox) {
+        JettyRaftTransport transport = Relays.etcdMember(id, other, peerFrontend)
                 .advertisedUrls(List.of(frontend))
-                .peerDialect(Dialect.ETCD)
                 .tls(ca.mutual(directory, "member-" + id, "127.0.0.1"))
                 .unreachableTimeout(Duration.ofSeconds(10))
-                .listen("127.0.0.1", 0)
-                .build(nodeQueue);
-        transport.addPeer(other, List.of(peerFrontend));
+                .build(inbox);
         transport.start();
         return transport;
     }

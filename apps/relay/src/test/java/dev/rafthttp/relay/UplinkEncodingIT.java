@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Checksums;
-import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Experiment;
@@ -172,13 +171,10 @@ class UplinkEncodingIT {
         return opened;
     }
 
-    private JettyRaftTransport member(MemberId id, MemberId other, URI peerFrontend, RecordingCallback nodeQueue) {
-        JettyRaftTransport transport = closeLater(JettyRaftTransport.builder(id, Relays.CLUSTER)
-                .peerDialect(Dialect.ETCD)
+    private JettyRaftTransport member(MemberId id, MemberId other, URI peerFrontend, RecordingCallback inbox) {
+        JettyRaftTransport transport = closeLater(Relays.etcdMember(id, other, peerFrontend)
                 .unreachableTimeout(TIMEOUT)
-                .listen("127.0.0.1", 0)
-                .build(nodeQueue));
-        transport.addPeer(other, List.of(peerFrontend));
+                .build(inbox));
         transport.start();
         return transport;
     }

@@ -3,7 +3,6 @@ package dev.rafthttp.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Experiment;
@@ -83,14 +82,11 @@ class UplinkProxyIT {
         return member.status().peers().get(0).lanes().get(Lane.MESSAGE).attached();
     }
 
-    private JettyRaftTransport member(MemberId id, MemberId other, URI peerFrontend, RecordingCallback nodeQueue) {
-        JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
-                .peerDialect(Dialect.ETCD)
+    private JettyRaftTransport member(MemberId id, MemberId other, URI peerFrontend, RecordingCallback inbox) {
+        JettyRaftTransport transport = Relays.etcdMember(id, other, peerFrontend)
                 .unreachableTimeout(TIMEOUT)
-                .listen("127.0.0.1", 0)
-                .build(nodeQueue);
+                .build(inbox);
         running.add(0, transport);
-        transport.addPeer(other, List.of(peerFrontend));
         transport.start();
         return transport;
     }
