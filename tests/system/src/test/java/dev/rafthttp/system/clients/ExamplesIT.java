@@ -132,17 +132,7 @@ class ExamplesIT extends SidecarFixture {
 
     /** Starts the sidecar for member a as a child process, always on the same addresses. */
     private ChildProcess sidecar() throws IOException {
-        ChildProcess sidecar = Jvm.rafthttp(
-                        List.of("-Xmx128m"),
-                        List.of(
-                                "sidecar",
-                                "--member-id=a",
-                                "--cluster-id=cafe",
-                                "--peer=a=" + peerA,
-                                "--peer=b=" + peerB,
-                                "--listen-node=" + nodeA,
-                                "--snapshot-dir=" + directory.resolve("snapshots-of-a")))
-                .start(output("sidecar"));
+        ChildProcess sidecar = commandOfA(List.of("-Xmx128m"), nodeA).start(output("sidecar"));
         running.add(0, sidecar);
         return sidecar;
     }

@@ -16,7 +16,6 @@ import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.GeneratedData;
-import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.testkit.NodeSocket;
 import dev.rafthttp.testkit.TcpProxy;
 import java.util.List;
@@ -82,15 +81,7 @@ class SilentNodeLinkIT extends SidecarFixture {
 
         running.add(link);
 
-        ChildProcess sidecar = Jvm.rafthttp(List.of(
-                        "sidecar",
-                        "--member-id=a",
-                        "--cluster-id=cafe",
-                        "--peer=a=" + peerA,
-                        "--peer=b=" + peerB,
-                        "--listen-node=" + nodeA,
-                        "--snapshot-dir=" + directory.resolve("snapshots")))
-                .start(directory.resolve("a.log"));
+        ChildProcess sidecar = commandOfA(List.of(), nodeA).start(directory.resolve("a.log"));
         running.add(sidecar);
         return sidecar.awaitHealthy(nodeA);
     }

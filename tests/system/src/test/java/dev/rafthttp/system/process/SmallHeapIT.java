@@ -17,7 +17,6 @@ import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.ChildProcess;
-import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.testkit.NodeSocket;
 import dev.rafthttp.testkit.RawConnection;
 import java.io.ByteArrayOutputStream;
@@ -56,17 +55,7 @@ class SmallHeapIT extends SidecarFixture {
     private int limit;
 
     private void start(URI api) throws Exception {
-        sidecar = Jvm.rafthttp(
-                        List.of("-Xmx" + HEAP_MIB + "m"),
-                        List.of(
-                                "sidecar",
-                                "--member-id=a",
-                                "--cluster-id=cafe",
-                                "--peer=a=" + peerA,
-                                "--peer=b=" + peerB,
-                                "--listen-node=" + api,
-                                "--snapshot-dir=" + directory.resolve("snapshots")))
-                .start(directory.resolve("a.log"));
+        sidecar = commandOfA(List.of("-Xmx" + HEAP_MIB + "m"), api).start(directory.resolve("a.log"));
         running.add(sidecar);
         await().atMost(AWAIT_TIMEOUT)
                 .untilAsserted(() -> assertThat(sidecar.output()).contains("started sidecar"));

@@ -19,17 +19,12 @@ import org.junit.jupiter.api.Test;
 @Tag("service")
 class StalledProcessIT extends SidecarFixture {
     private Command sidecar() {
-        return Jvm.rafthttp(List.of(
-                "sidecar",
-                "--member-id=a",
-                "--cluster-id=cafe",
-                "--peer=a=" + peerA,
-                "--peer=b=" + peerB,
-                "--listen-node=" + nodeA,
-                "--snapshot-dir=" + directory.resolve("snapshots"),
+        return commandOfA(
+                List.of(),
+                nodeA,
                 "--shutdown-grace=30s",
                 // At this level Jetty logs from every thread, which fills the pipe quickly.
-                "--log-level=trace"));
+                "--log-level=trace");
     }
 
     @Test

@@ -14,7 +14,6 @@ import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.ChildProcess;
-import dev.rafthttp.testkit.Jvm;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -27,16 +26,11 @@ class SuspendedSidecarIT extends SidecarFixture {
 
     @Test
     void shouldDiscardProposalsInItsSocketsWhenSidecarResumes() throws Exception {
-        ChildProcess sidecar = Jvm.rafthttp(List.of(
-                        "sidecar",
-                        "--member-id=a",
-                        "--cluster-id=cafe",
-                        "--peer=a=" + peerA,
-                        "--peer=b=" + peerB,
-                        "--listen-node=" + nodeA,
-                        "--snapshot-dir=" + directory.resolve("snapshots"),
+        ChildProcess sidecar = commandOfA(
+                        List.of(),
+                        nodeA,
                         // Keep the streams open, so that only the end of the session can discard the proposals.
-                        "--peer-unreachable-timeout=60s"))
+                        "--peer-unreachable-timeout=60s")
                 .start(directory.resolve("a.log"));
         running.add(sidecar);
         sidecar.awaitHealthy(nodeA);
