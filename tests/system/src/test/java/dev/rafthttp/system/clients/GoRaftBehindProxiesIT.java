@@ -7,7 +7,6 @@ import dev.rafthttp.testkit.ReverseProxy;
 import dev.rafthttp.testkit.ReverseProxy.Configuration;
 import dev.rafthttp.testkit.ReverseProxy.Program;
 import dev.rafthttp.testkit.WriteLoad;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -85,11 +84,7 @@ class GoRaftBehindProxiesIT {
 
     private WriteLoad.Client client(RaftMember member) {
         return number -> {
-            int status =
-                    member.request("PUT", "/kv/" + number, "value-" + number).statusCode();
-            if (status != 200) {
-                throw new IOException(member + " responded with " + status);
-            }
+            member.put(Long.toString(number), "value-" + number);
             acknowledged.add(number);
         };
     }

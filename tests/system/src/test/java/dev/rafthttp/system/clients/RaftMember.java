@@ -268,4 +268,12 @@ final class RaftMember implements AutoCloseable {
     public String toString() {
         return "member " + id + " at " + kvUrl;
     }
+
+    /** Writes a key once. Throws unless the store acknowledges the write. */
+    void put(String key, String value) throws IOException, InterruptedException {
+        int status = request("PUT", "/kv/" + key, value).statusCode();
+        if (status != 200) {
+            throw new IOException("failed to put " + key + " on " + this + ": status " + status);
+        }
+    }
 }

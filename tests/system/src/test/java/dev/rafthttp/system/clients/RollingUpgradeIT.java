@@ -208,11 +208,7 @@ class RollingUpgradeIT {
 
     private WriteLoad.Client client(RaftMember member) {
         return number -> {
-            int status = member.request("PUT", "/kv/key-" + number, "value-" + number)
-                    .statusCode();
-            if (status != 200) {
-                throw new IOException("status " + status);
-            }
+            member.put("key-" + number, "value-" + number);
             writes.add("key-" + number, "value-" + number);
         };
     }

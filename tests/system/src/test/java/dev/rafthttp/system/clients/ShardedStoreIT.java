@@ -208,11 +208,7 @@ class ShardedStoreIT {
 
     private static WriteLoad.Client client(RaftMember member, AcknowledgedWrites writes) {
         return number -> {
-            int status =
-                    member.request("PUT", "/kv/key-" + number, number + PADDING).statusCode();
-            if (status != 200) {
-                throw new IOException("status " + status);
-            }
+            member.put("key-" + number, number + PADDING);
             writes.add("key-" + number, number + PADDING);
         };
     }

@@ -1,7 +1,6 @@
 package dev.rafthttp.system.clients;
 
 import dev.rafthttp.testkit.WriteLoad;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
@@ -19,10 +18,7 @@ final class Writers implements AutoCloseable {
     private WriteLoad.Client client(RaftMember member) {
         return number -> {
             String key = "key-" + number;
-            int status = member.request("PUT", "/kv/" + key, "value").statusCode();
-            if (status != 200) {
-                throw new IOException("failed to put " + key + ": status " + status);
-            }
+            member.put(key, "value");
             acknowledged.add(key);
         };
     }
