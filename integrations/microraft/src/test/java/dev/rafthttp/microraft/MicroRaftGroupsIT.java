@@ -10,22 +10,19 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.microraft.fixture.Leaders;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.FreeUrls;
 import io.microraft.MembershipChangeMode;
 import io.microraft.RaftConfig;
-import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.RaftNode.RaftNodeBuilder;
-import io.microraft.report.RaftGroupMembers;
 import io.microraft.statemachine.StateMachine;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -300,20 +297,8 @@ class MicroRaftGroupsIT {
         onLeader(group, leader -> leader.replicate(value));
     }
 
-    /**
-     * Applies a membership change unless it is already in effect. The check is needed because a change that fails on a
-     * deposed leader may still be committed.
-     */
     private void change(long group, long replica, MembershipChangeMode mode) {
-        RaftEndpoint endpoint = MemberEndpoint.of(replica);
-        onLeader(group, leader -> {
-            RaftGroupMembers now = leader.getCommittedMembers();
-            Collection<RaftEndpoint> affected =
-                    mode == ADD_OR_PROMOTE_TO_FOLLOWER ? now.getVotingMembers() : now.getMembers();
-            return affected.contains(endpoint) == (mode != REMOVE_MEMBER)
-                    ? CompletableFuture.completedFuture(true)
-                    : leader.changeMembership(endpoint, mode, now.getLogIndex()).thenApply(Objects::nonNull);
-        });
+        onLeader(group, leader -> Leaders.change(leader, MemberEndpoint.of(replica), mode));
     }
 
     private void awaitValue(long group, long replica, String value) {

@@ -11,11 +11,11 @@ import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
+import dev.rafthttp.microraft.fixture.Leaders;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.microraft.MembershipChangeMode;
-import io.microraft.Ordered;
 import io.microraft.RaftConfig;
 import io.microraft.RaftNode;
 import io.microraft.RaftNodeStatus;
@@ -29,7 +29,6 @@ import io.microraft.model.persistence.RaftEndpointPersistentState;
 import io.microraft.model.persistence.RaftTermPersistentState;
 import io.microraft.persistence.NopRaftStore;
 import io.microraft.persistence.RestoredRaftState;
-import io.microraft.report.RaftGroupMembers;
 import io.microraft.statemachine.StateMachine;
 import java.io.IOException;
 import java.time.Duration;
@@ -247,23 +246,8 @@ class MicroRaftMemberIT {
                 .orElseThrow();
     }
 
-    /**
-     * Applies a membership change unless it is already in effect. A change that fails on a deposed leader may still be
-     * committed, in which case MicroRaft would reject a retry.
-     */
     private void change(MemberEndpoint member, MembershipChangeMode mode) {
-        onLeader(leader -> {
-            RaftGroupMembers members = leader.getCommittedMembers();
-            boolean isDone = switch (mode) {
-                case ADD_LEARNER -> members.getMembers().contains(member);
-                case ADD_OR_PROMOTE_TO_FOLLOWER -> members.getVotingMembers().contains(member);
-                case REMOVE_MEMBER -> !members.getMembers().contains(member);
-            };
-            return isDone
-                    ? CompletableFuture.completedFuture(members)
-                    : leader.changeMembership(member, mode, members.getLogIndex())
-                            .thenApply(Ordered::getResult);
-        });
+        onLeader(leader -> Leaders.change(leader, member, mode));
     }
 
     private void lead(int id) {

@@ -18,6 +18,7 @@ import dev.rafthttp.microraft.MicroRaftMember;
 import dev.rafthttp.microraft.MicroRaftTransport;
 import dev.rafthttp.microraft.OperationCodec;
 import dev.rafthttp.microraft.RaftpbMapping;
+import dev.rafthttp.microraft.fixture.Leaders;
 import dev.rafthttp.safety.SafetyChecker;
 import dev.rafthttp.safety.SafetyProperty;
 import dev.rafthttp.safety.SafetyViolation;
@@ -34,7 +35,6 @@ import io.microraft.RaftNodeStatus;
 import io.microraft.model.RaftModelFactory;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.message.RaftMessage;
-import io.microraft.report.RaftGroupMembers;
 import io.microraft.statemachine.StateMachine;
 import io.microraft.transport.Transport;
 import java.net.URI;
@@ -299,15 +299,8 @@ class MicroRaftSidecarIT extends SidecarFixture {
         }
     }
 
-    /** Applies a change unless it is in effect, because a change that has failed may still be committed. */
     private void change(int id, MembershipChangeMode mode) {
-        onLeader(leader -> {
-            RaftGroupMembers now = leader.getCommittedMembers();
-            var affected = mode == ADD_OR_PROMOTE_TO_FOLLOWER ? now.getVotingMembers() : now.getMembers();
-            return affected.contains(endpoint(id)) == (mode != REMOVE_MEMBER)
-                    ? CompletableFuture.completedFuture(true)
-                    : leader.changeMembership(endpoint(id), mode, now.getLogIndex());
-        });
+        onLeader(leader -> Leaders.change(leader, endpoint(id), mode));
     }
 
     private void lead(int id) {
