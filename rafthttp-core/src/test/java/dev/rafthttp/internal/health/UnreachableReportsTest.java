@@ -17,7 +17,7 @@ import dev.rafthttp.spi.PeerEvent;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-class UnreachableReporterTest {
+class UnreachableReportsTest {
     private static final MemberId PEER = new MemberId(2);
 
     private final PeerFixture fixture = new PeerFixture();

@@ -19,7 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
-class ActivityTest {
+class PeerHealthTest {
     private final VirtualScheduler clock = new VirtualScheduler();
     private final RecordingListener metrics = new RecordingListener();
     private final PeerEvents events = new RecordingStats(new RecordingCallback(), metrics, clock, Runnable::run).path;
