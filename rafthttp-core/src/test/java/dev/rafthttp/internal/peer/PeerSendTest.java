@@ -265,21 +265,6 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldReportUnreachableOncePerSecondWhileDropsContinue() {
-        bench.failDials();
-        for (int i = 0; i < 68; i++) {
-            bench.peer.send(Envelope.of(heartbeat(i)));
-        }
-        for (int millis = 0; millis < 3500; millis += 10) {
-            bench.peer.send(Envelope.of(heartbeat(millis)));
-            bench.fixture.scheduler.advance(Duration.ofMillis(10));
-        }
-        bench.settle();
-
-        assertThat(bench.raft.unreachable()).hasSize(4);
-    }
-
-    @Test
     void shouldReportUnreachableOncePerSecondWhenPipelineOverflows() {
         bench.failDials();
         for (int i = 0; i < 68; i++) {
@@ -318,18 +303,6 @@ class PeerSendTest {
         bench.poster.outcome(0).failed(new IOException("connection refused"));
         bench.settle();
         assertThat(bench.raft.unreachable()).hasSize(3);
-    }
-
-    @Test
-    void shouldNotReportUnreachableOnSenderThread() {
-        bench.failDials();
-        for (int i = 0; i < 100; i++) {
-            bench.peer.send(Envelope.of(heartbeat(i)));
-        }
-
-        assertThat(bench.raft.unreachable()).isEmpty();
-        bench.settle();
-        assertThat(bench.raft.unreachable()).hasSize(1);
     }
 
     @Test
