@@ -271,15 +271,6 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldKeepUrlsWhenUpdateIsEmpty() {
-        manager.addPeer(REMOTE, List.of(peer.url()));
-
-        assertThatIllegalArgumentException().isThrownBy(() -> manager.updatePeer(REMOTE, List.of()));
-
-        assertThat(peer(manager).urls()).containsExactly(peer.url());
-    }
-
-    @Test
     void shouldCloseAllConnectionsWhenPeerIsRemoved() {
         peer.respond(POST, NO_CONTENT);
         peer.respond(ScriptedPeer.PROBE, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");

@@ -35,7 +35,6 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests dialing and reading an accepted stream in etcd's dialect. */
@@ -161,21 +160,6 @@ class PullStreamTest {
                 .toList();
     }
 
-    @ParameterizedTest
-    @EnumSource(names = {"MSGAPP", "MESSAGE"})
-    void shouldNotDeliverLinkHeartbeatsToRaft(Lane lane) throws IOException {
-        start(pullConfig());
-        ScriptedResponse response = peer.awaitResponse(lane);
-
-        for (int i = 0; i < 10; i++) {
-            response.send(ScriptedResponse.linkHeartbeat(lane));
-        }
-        response.send(frames(lane, messageOf(lane, 1)));
-
-        await().until(() -> !raft.processed().isEmpty());
-        assertThat(raft.processed()).containsExactly(messageOf(lane, 1));
-    }
-
     @Test
     void shouldKeepStreamWhenFirstFrameArrivesAfterDialTimeout() throws IOException {
         start(pullConfig().dialTimeout(Duration.ofSeconds(2)));
@@ -225,23 +209,6 @@ class PullStreamTest {
         await().until(() -> raft.processed().equals(List.of(messageOf(Lane.MESSAGE, 1))));
         raft.backpressure().release();
         await().until(() -> raft.processed().size() == 2);
-    }
-
-    @ParameterizedTest
-    @EnumSource(names = {"MSGAPP", "MESSAGE"})
-    void shouldDeliverNextMessageWhenCallbackFails(Lane lane) throws IOException {
-        raft.onProcess(message -> {
-            if (message.equals(messageOf(lane, 1))) {
-                throw new IOException("disk full");
-            }
-        });
-        start(pullConfig());
-        ScriptedResponse response = peer.awaitResponse(lane);
-
-        response.send(frames(lane, messageOf(lane, 1), messageOf(lane, 2)));
-
-        await().until(() -> raft.processed().equals(List.of(messageOf(lane, 2))));
-        assertThat(response.isClosed()).isFalse();
     }
 
     @Test

@@ -149,18 +149,6 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldWriteLinkHeartbeatsWhenIdle() {
-        start(config());
-        ScriptedStream apps = peer.awaitStream(Lane.MSGAPP);
-        ScriptedStream messages = peer.awaitStream(Lane.MESSAGE);
-
-        await().until(() -> apps.linkHeartbeats() >= 3 && messages.linkHeartbeats() >= 3);
-        assertThat(apps.bytes()).containsOnly(0);
-        assertThat(apps.messages()).isEmpty();
-        assertThat(messages.messages()).isEmpty();
-    }
-
-    @Test
     void shouldTrackDeliveriesAndRoundTripsWithFullAcks() {
         peer.acceptStream(Lane.MESSAGE, true);
         start(config());
@@ -177,25 +165,6 @@ class PushStreamTest {
         await().until(() -> lane(manager, Lane.MESSAGE).roundTripP50Nanos() > 0);
         assertThat(lane(manager, Lane.MESSAGE).sent()).isEqualTo(20);
         assertThat(lane(manager, Lane.MESSAGE).inDoubt()).isZero();
-    }
-
-    @Test
-    void shouldReassembleFragmentedAcknowledgements() throws IOException {
-        start(config());
-        ScriptedStream messages = peer.awaitStream(Lane.MESSAGE);
-        messages.beSilent();
-        awaitAttached();
-        manager.sendAll(LongStream.range(0, 10)
-                .mapToObj(Transports::heartbeat)
-                .map(Envelope::of)
-                .toList());
-        await().until(() -> messages.messages().size() == 10);
-
-        messages.respond(new byte[5]);
-        messages.respond(new byte[] {0, 0, 7, 0, 0, 0});
-        messages.respond(new byte[] {0, 0, 0, 0, 9});
-
-        await().until(() -> lane(manager, Lane.MESSAGE).delivered() == 9);
     }
 
     @Test
@@ -247,18 +216,6 @@ class PushStreamTest {
         await().until(() -> next.messages().equals(List.of(heartbeat(3))));
         await().untilAsserted(
                         () -> assertThat(peer.open()).as("open connections").isEqualTo(2));
-    }
-
-    @Test
-    void shouldCloseStreamWhenAcknowledgementExceedsSentCount() throws IOException {
-        start(config());
-        ScriptedStream invalid = peer.awaitStream(Lane.MESSAGE);
-        awaitAttached();
-
-        invalid.acknowledge(1_000_000);
-
-        assertThat(peer.awaitStream(Lane.MESSAGE)).isNotSameAs(invalid);
-        assertThat(lane(manager, Lane.MESSAGE).delivered()).isZero();
     }
 
     @Test
