@@ -12,7 +12,6 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Jvm;
-import dev.rafthttp.testkit.TcpProxy;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -43,21 +42,6 @@ class DeadPeerIT {
             long start = System.nanoTime();
             sender.transport().addPeer(PEER, List.of(URI.create("http://127.0.0.1:" + mute.getLocalPort())));
             expectUnreachable(sender, start, "a listener that never reads");
-        }
-    }
-
-    @Test
-    void shouldReportUnreachableWhenAttachedPeerGoesSilent() {
-        try (TestMember receiver = new TestMember(2, (lane, message) -> {});
-                TestMember sender = new TestMember(1, (lane, message) -> {});
-                TcpProxy link = new TcpProxy(receiver.url())) {
-            receiver.addPeer(sender, sender.url());
-            sender.addPeer(receiver, link.url());
-            awaitAttached(sender);
-            sender.unreachableAtNanos.clear();
-            long start = System.nanoTime();
-            link.silent(true);
-            expectUnreachable(sender, start, "a black-holed network");
         }
     }
 

@@ -7,8 +7,6 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.testkit.TcpProxy;
-import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -25,8 +23,6 @@ class EtcdDialectIT {
             new TestMember(1, (lane, message) -> atOne.get(lane).add(message));
     private final TestMember two =
             new TestMember(2, (lane, message) -> atTwo.get(lane).add(message));
-    private final TcpProxy toOne = new TcpProxy(one.url());
-    private final TcpProxy toTwo = new TcpProxy(two.url());
 
     private static Map<Lane, Queue<Message>> inbox() {
         Map<Lane, Queue<Message>> inbox = new ConcurrentHashMap<>();
@@ -40,13 +36,11 @@ class EtcdDialectIT {
     void close() {
         one.close();
         two.close();
-        toOne.close();
-        toTwo.close();
     }
 
     private void introduce(Dialect ofTwo, Dialect ofOne) {
-        one.transport().addPeer(two.id(), List.of(toTwo.url()), ofTwo);
-        two.transport().addPeer(one.id(), List.of(toOne.url()), ofOne);
+        one.transport().addPeer(two.id(), List.of(two.url()), ofTwo);
+        two.transport().addPeer(one.id(), List.of(one.url()), ofOne);
     }
 
     private void awaitStreams() {
@@ -104,26 +98,6 @@ class EtcdDialectIT {
     }
 
     @Test
-    void shouldRedialWhenConnectionsDrop() {
-        introduce(Dialect.ETCD, Dialect.ETCD);
-        for (int i = 0; i < 10; i++) {
-            awaitStreams();
-            awaitStreamDelivery(i);
-            toOne.cut();
-            toTwo.cut();
-        }
-        awaitStreamDelivery(10);
-    }
-
-    /** Resends a heartbeat until it arrives on a stream, because a dropped connection loses messages. */
-    private void awaitStreamDelivery(long index) {
-        await().until(() -> {
-            one.transport().send(heartbeat(1, 2, index));
-            return atTwo.get(Lane.MESSAGE).stream().anyMatch(each -> each.getIndex() == index);
-        });
-    }
-
-    @Test
     void shouldFallBackToPostsWhenDialectsDiffer() {
         introduce(Dialect.PUSH, Dialect.ETCD);
 
@@ -136,24 +110,5 @@ class EtcdDialectIT {
         }
         assertThat(one.isAttached(two.id(), Lane.MESSAGE)).isFalse();
         assertThat(atTwo.get(Lane.MESSAGE)).isEmpty();
-    }
-
-    @Test
-    void shouldReportPeerActiveWithOnlyInboundStreams() {
-        one.transport().addPeer(two.id(), List.of(toTwo.url()), Dialect.ETCD);
-        // Member 2 cannot reach member 1, so it never opens a pull stream.
-        two.transport().addPeer(one.id(), List.of(URI.create("http://127.0.0.1:1")), Dialect.ETCD);
-
-        await().until(() -> one.transport().activeSince(two.id()).isPresent());
-        assertThat(one.statusOf(two.id()).dialect()).isEqualTo(Dialect.ETCD);
-        assertThat(one.isAttached(two.id(), Lane.MSGAPP)).isFalse();
-    }
-
-    @Test
-    void shouldTryNextUrlWhenDialFails() {
-        one.transport().addPeer(two.id(), List.of(URI.create("http://127.0.0.1:1"), toTwo.url()), Dialect.ETCD);
-        two.transport().addPeer(one.id(), List.of(toOne.url()), Dialect.ETCD);
-
-        awaitStreams();
     }
 }

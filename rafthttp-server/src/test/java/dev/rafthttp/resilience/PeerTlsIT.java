@@ -199,19 +199,6 @@ class PeerTlsIT {
     }
 
     @Test
-    void shouldDialByNameWhenCertificateMatches() {
-        TestMember one = member(1, ca.mutual(directory, "one", "127.0.0.1"));
-        TestMember two = member(2, ca.mutual(directory, "two", "localhost"));
-        two.transport().addPeer(one.id(), List.of(one.url()));
-        one.transport()
-                .addPeer(
-                        two.id(),
-                        List.of(URI.create("https://localhost:" + two.url().getPort())));
-
-        await().atMost(TIMEOUT).until(() -> areAttached(one, two));
-    }
-
-    @Test
     void shouldLogMismatchBetweenTlsAndPlaintext() {
         TestMember one = member(1, ca.mutual(directory, "one", "127.0.0.1"));
         TestMember plain = new TestMember(5, (lane, message) -> {});

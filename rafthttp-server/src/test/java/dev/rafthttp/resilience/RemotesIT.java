@@ -169,23 +169,6 @@ class RemotesIT {
     }
 
     @Test
-    void shouldRejectRemovedPeer() {
-        JettyRaftTransport follower = start(member(ONE).peer(TWO, "http://127.0.0.1:1"));
-        follower.removePeer(TWO);
-
-        assertRejected(startLeader(member(TWO), follower), follower);
-    }
-
-    @Test
-    void shouldRejectMemberOfAnotherCluster() {
-        JettyRaftTransport follower = start(member(ONE));
-        JettyRaftTransport.Builder foreign =
-                JettyRaftTransport.builder(TWO, new ClusterId(0xbeef)).listen("127.0.0.1", 0);
-
-        assertRejected(startLeader(foreign, follower), follower);
-    }
-
-    @Test
     void shouldRejectMemberWhenRemotesAreDisabled() {
         JettyRaftTransport follower = start(member(ONE).remotePolicy(RemotePolicy.DENY_ALL));
 

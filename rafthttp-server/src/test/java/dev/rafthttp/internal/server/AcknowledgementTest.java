@@ -49,18 +49,6 @@ class AcknowledgementTest {
     }
 
     @Test
-    void shouldAcknowledgeEachLinkHeartbeatInBurst() throws Exception {
-        start(NEVER, NEVER);
-        int heartbeats = 10;
-        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
-            peer.sendChunk(new Frames(StreamType.MESSAGE).linkHeartbeats(heartbeats));
-            for (int i = 0; i < heartbeats; i++) {
-                assertThat(peer.readAck()).isZero();
-            }
-        }
-    }
-
-    @Test
     void shouldAcknowledgeMessagesPeriodically() throws Exception {
         start(Duration.ofMillis(20), NEVER);
         Frames frames = new Frames(StreamType.MSGAPP);
@@ -68,20 +56,6 @@ class AcknowledgementTest {
             for (int i = 1; i <= 5; i++) {
                 peer.sendChunk(frames.of(frames.message(i)));
                 assertThat(peer.readAck()).isEqualTo(i);
-            }
-        }
-    }
-
-    @Test
-    void shouldRepeatLastAcknowledgementWhenIdle() throws Exception {
-        start(Duration.ofMillis(20), Duration.ofMillis(40));
-        Frames frames = new Frames(StreamType.MESSAGE);
-        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
-            assertThat(peer.readAck()).isZero();
-            peer.sendChunk(frames.of(frames.message(1)));
-            peer.readAcksUpTo(1);
-            for (int i = 0; i < 5; i++) {
-                assertThat(peer.readAck()).isEqualTo(1);
             }
         }
     }

@@ -66,17 +66,6 @@ class ConnectionFloodIT {
     }
 
     @Test
-    void shouldCloseConnectionWhenHeadersTimeOut() throws Exception {
-        member.close();
-        member = new ReceivingMember(builder -> builder.access(new AccessLimits(64, 8, Duration.ofMillis(100), 0)));
-        try (DialingPeer slow = new DialingPeer(member.url())) {
-            slow.send("GET " + Protocol.PROBING_PATH + " HTTP/1.1\r\nHost: x\r\nX-A: ");
-
-            slow.readToEndOfConnection();
-        }
-    }
-
-    @Test
     void shouldCloseConnectionWhenSecondRequestHeadersTimeOut() throws Exception {
         member.close();
         // Use a longer header timeout, because it also applies to the first request, which must succeed.

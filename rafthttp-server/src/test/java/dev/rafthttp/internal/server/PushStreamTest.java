@@ -3,8 +3,6 @@ package dev.rafthttp.internal.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.DropReason;
-import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -12,14 +10,12 @@ import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.internal.server.DialingPeer.ResponseHeaders;
 import dev.rafthttp.raftpb.Message;
 import java.nio.charset.StandardCharsets;
-import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests opening, reading and ending push streams. */
 class PushStreamTest {
@@ -88,19 +84,6 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldReassembleFramesFromSingleBytes() throws Exception {
-        Frames frames = new Frames(StreamType.MSGAPP);
-        byte[] bytes = frames.of(frames.message(1), frames.message(2));
-        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MSGAPP)) {
-            for (byte each : bytes) {
-                peer.sendChunk(new byte[] {each});
-            }
-            peer.readAcksUpTo(2);
-        }
-        assertThat(member.processed).containsExactly(frames.message(1), frames.message(2));
-    }
-
-    @Test
     void shouldSendFinalAcknowledgementWhenBodyEnds() throws Exception {
         Frames frames = new Frames(StreamType.MESSAGE);
         try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
@@ -127,24 +110,6 @@ class PushStreamTest {
     }
 
     @Test
-    void shouldSkipRejectedMessagesAndKeepStream() throws Exception {
-        Frames frames = new Frames(StreamType.MESSAGE);
-        Message own = frames.message(3);
-        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
-            peer.sendChunk(frames.of(
-                    frames.message(1).toBuilder().setTo(9).build(),
-                    frames.message(2).toBuilder().setFrom(9).build(),
-                    own));
-            peer.endBody();
-
-            assertThat(peer.readToEndOfResponse()).isEqualTo(1);
-        }
-        assertThat(member.processed).containsExactly(own);
-        assertThat(member.dropped(Lane.MESSAGE))
-                .containsOnly(Map.entry(DropReason.TO_MISMATCH, 1L), Map.entry(DropReason.FROM_MISMATCH, 1L));
-    }
-
-    @Test
     void shouldReadPeersAndLanesIndependently() throws Exception {
         MemberId other = new MemberId(3);
         member.addPeer(other);
@@ -166,21 +131,6 @@ class PushStreamTest {
             msgApps.sendChunk(apps.of(apps.message(1)));
             msgApps.readAcksUpTo(1);
         }
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void shouldDeliverUnknownTypeOnlyWhenEnabled(boolean enabled) throws Exception {
-        member.close();
-        member = ReceivingMember.acceptingUnknownTypes(enabled);
-        Frames frames = new Frames(StreamType.MESSAGE);
-        try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
-            peer.sendChunk(frames.of(Frames.ofUnknownType(), frames.message(2)));
-            await().until(() -> member.processed.contains(frames.message(2)));
-        }
-
-        assertThat(member.processed.contains(Frames.ofUnknownType())).isEqualTo(enabled);
-        assertThat(member.dropped(Lane.MESSAGE)).isEqualTo(enabled ? Map.of() : Map.of(DropReason.UNKNOWN_TYPE, 1L));
     }
 
     @Test

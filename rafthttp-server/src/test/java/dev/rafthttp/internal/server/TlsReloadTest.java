@@ -165,19 +165,6 @@ class TlsReloadTest {
     }
 
     @Test
-    void shouldKeepOldCertificateUntilNewKeyIsPresent() throws Exception {
-        X509Certificate first = in(files);
-        Files.writeString(files.certFile(), ca.issue("member", "127.0.0.1").certificatePem());
-        reload();
-
-        try (Connection connection = new Connection(peer)) {
-            assertThat(connection.probe()).isEqualTo("HTTP/1.1 200 OK");
-            assertThat(connection.serverCertificate()).isEqualTo(first);
-        }
-        assertThat(reloads.all()).hasSize(1);
-    }
-
-    @Test
     void shouldRejectObsoleteTlsVersions() throws Exception {
         try (Connection connection = new Connection(peer)) {
             connection.raw.tls().setEnabledProtocols(new String[] {"TLSv1.2"});

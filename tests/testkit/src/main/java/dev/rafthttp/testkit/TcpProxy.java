@@ -4,16 +4,13 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
 import java.net.URI;
-import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 
-/** A loopback TCP proxy that can drop its connections, add latency, or stall without closing them. */
+/** A loopback TCP proxy that can drop its connections, discard data, or stall without closing them. */
 public final class TcpProxy implements AutoCloseable {
     private final SocketServer server;
     private final URI target;
     private boolean silent;
-    private volatile Duration delay = Duration.ZERO;
     private volatile IntPredicate filter = bytes -> true;
     private volatile boolean resets;
 
@@ -42,11 +39,6 @@ public final class TcpProxy implements AutoCloseable {
         notifyAll();
     }
 
-    /** Sets the one-way delay. */
-    public void delay(Duration time) {
-        delay = time;
-    }
-
     /** Passes the size of each read from a client to the filter, and discards the data if it returns false. */
     public void filter(IntPredicate filter) {
         this.filter = filter;
@@ -71,7 +63,6 @@ public final class TcpProxy implements AutoCloseable {
             InputStream in = from.getInputStream();
             for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
                 awaitEndOfSilence();
-                TimeUnit.NANOSECONDS.sleep(delay.toNanos());
                 if (passes.test(n)) {
                     to.getOutputStream().write(buffer, 0, n);
                 }
