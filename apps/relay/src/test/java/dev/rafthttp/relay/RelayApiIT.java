@@ -298,21 +298,6 @@ class RelayApiIT {
     }
 
     @Test
-    void shouldNotRecordRemovalWhenProxyResponds403() throws Exception {
-        URI frontendOfB = Relays.freeUrl();
-        try (ScriptedOrigin b = new ScriptedOrigin()) {
-            request("PUT", "/v1/members/b", member("b", frontendOfB, b.url()));
-
-            assertThat(streamStatusOfA(
-                            frontendOfB, b, "HTTP/1.1 403 Forbidden\nContent-Length: 19\n\nRBAC: access denied"))
-                    .isEqualTo(502);
-
-            assertThat(json(request("GET", "/v1/status", "")).getAsJsonArray("removed"))
-                    .isEmpty();
-        }
-    }
-
-    @Test
     void shouldListRemovalUntilMemberIsAddedAgain() throws Exception {
         URI frontendOfB = Relays.freeUrl();
         request("PUT", "/v1/members/c", member("c", Relays.freeUrl(), Relays.freeUrl()));

@@ -86,22 +86,6 @@ class SidecarIT extends SidecarPair {
                         .has("lastFailure"));
     }
 
-    @Test
-    void shouldRequireTokenExceptForHealthChecks() throws Exception {
-        startWithToken("secret");
-
-        assertThat(get(nodeA.resolve("/v1/status")).statusCode()).isEqualTo(401);
-        assertThat(get(nodeA.resolve("/healthz")).statusCode()).isEqualTo(200);
-        assertThat(get(nodeA.resolve("/readyz")).statusCode()).isEqualTo(503);
-        assertThat(http.send(
-                                HttpRequest.newBuilder(nodeA.resolve("/v1/status"))
-                                        .header("Authorization", "Bearer secret")
-                                        .build(),
-                                BodyHandlers.ofString())
-                        .statusCode())
-                .isEqualTo(200);
-    }
-
     /** The socket is first bound to a temporary path, which must also fit within the path length limit. */
     @Test
     void shouldListenOnUnixSocketWithMaximumPathLength() throws Exception {

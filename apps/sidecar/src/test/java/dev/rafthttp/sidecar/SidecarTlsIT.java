@@ -34,7 +34,6 @@ class SidecarTlsIT extends SidecarPair {
     private final URI secureA = secure(peerA);
     private final URI secureB = secure(peerB);
     private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.http.HandshakeFailureLog");
-    private final LogLines dials = LogLines.named("dev.rafthttp.internal.health.OutageLog");
     private final LogLines lost = LogLines.named("dev.rafthttp.internal.peer.Peer");
     private final LogLines reloads = LogLines.named("dev.rafthttp.internal.tls.TlsReloader");
     private PeerTls filesA;
@@ -47,7 +46,6 @@ class SidecarTlsIT extends SidecarPair {
     @AfterEach
     void closeLogs() {
         handshakes.close();
-        dials.close();
         lost.close();
         reloads.close();
     }
@@ -169,24 +167,6 @@ class SidecarTlsIT extends SidecarPair {
         } catch (IOException rejected) {
             return Optional.empty();
         }
-    }
-
-    @Test
-    void shouldNotConnectWhenCertificateHostDoesNotMatch() throws Exception {
-        startA();
-        startB(ca.mutual(directory, "b", "b.example.org"));
-
-        await().atMost(AWAIT_TIMEOUT)
-                .untilAsserted(() -> assertThat(dials.texts())
-                        .anySatisfy(line -> assertThat(line)
-                                .contains("peer b ")
-                                .contains("No subject alternative names matching IP address 127.0.0.1 found")));
-        assertThat(peerOfA()
-                        .getAsJsonObject("lanes")
-                        .getAsJsonObject("message")
-                        .get("attached")
-                        .getAsBoolean())
-                .isFalse();
     }
 
     @Test

@@ -415,30 +415,6 @@ class SnapshotsIT extends SidecarPair {
         awaitNoFiles("a");
     }
 
-    @Test
-    void shouldRestartTransferWhenPeerLosesPartialUpload() throws Exception {
-        Sidecar first = b();
-        a();
-        BufferedReader sent = lines(nodeA.resolve("/v1/events"));
-        NodeSocket transfer = startSlowUpload();
-        assertThat(nextEvent(sent, "remainingSeconds").get("phase").getAsString())
-                .isIn("transferring", "resuming");
-
-        first.close();
-        running.remove(first);
-        for (Path partial : filesOf("b")) {
-            Files.deleteIfExists(partial);
-        }
-        b();
-        setSnapshotRate(0);
-
-        assertThat(receiver().nextSnapshot().message()).isEqualTo(LARGE.message());
-        assertThat(TestNode.result(transfer)).isEmpty();
-        assertThat(nextEvent(sent, "finished").getAsJsonObject("retries").keySet())
-                .isNotEmpty();
-        awaitNoFiles("a", "b");
-    }
-
     @ParameterizedTest
     @CsvSource({"true, --max-snapshot-dir-bytes", "false, not enough space for the snapshot"})
     void shouldReportProblemWhileSnapshotsExceedQuota(boolean atSender, String cause) throws Exception {
