@@ -1,11 +1,9 @@
 package dev.rafthttp.internal.tls;
 
 import java.io.ByteArrayOutputStream;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 
-/** A view of one DER value (X.690) in an array, which must not change. */
+/** A view of one DER value (X.690) in an array. {@link PrivateKeys} needs it for formats that the JDK lacks. */
 final class Der {
     static final int INTEGER = 0x02;
     static final int OCTET_STRING = 0x04;
@@ -17,16 +15,16 @@ final class Der {
     private final byte[] array;
 
     /** The offset of the tag. */
-    final int start;
+    private final int start;
 
     /** The offset of the content. */
-    final int content;
+    private final int content;
 
     /** The offset after the content. */
     final int end;
 
     /** Reads the value at {@code start}, which must end at or before {@code limit}. */
-    Der(byte[] array, int start, int limit) throws InvalidPemException {
+    private Der(byte[] array, int start, int limit) throws InvalidPemException {
         int first = limit - start < 2 ? 0 : Byte.toUnsignedInt(array[start + 1]);
         int lengthBytes = Math.max(0, first - LONG_LENGTH);
         long length = first < LONG_LENGTH ? first : 0;
@@ -59,20 +57,8 @@ final class Der {
         return elementAt(content);
     }
 
-    List<Der> elements() throws InvalidPemException {
-        List<Der> elements = new ArrayList<>();
-        for (int at = content; at < end; at = elements.get(elements.size() - 1).end) {
-            elements.add(elementAt(at));
-        }
-        return elements;
-    }
-
     byte[] encoded() {
         return Arrays.copyOfRange(array, start, end);
-    }
-
-    byte[] value() {
-        return Arrays.copyOfRange(array, content, end);
     }
 
     static byte[] encode(int tag, byte[]... contents) {

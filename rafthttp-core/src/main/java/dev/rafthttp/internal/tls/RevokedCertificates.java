@@ -1,11 +1,27 @@
 package dev.rafthttp.internal.tls;
 
 import dev.rafthttp.internal.util.CertificateNames;
+import dev.rafthttp.internal.util.LogText;
+import java.io.ByteArrayInputStream;
+import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.cert.CRL;
+import java.security.cert.CRLException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509CRL;
+import java.security.cert.X509CRLEntry;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import javax.security.auth.x500.X500Principal;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The revocation lists from a PEM or DER file. A certificate is revoked if its serial number appears in a CRL from its
@@ -14,46 +30,105 @@ import java.util.Optional;
 final class RevokedCertificates {
     static final RevokedCertificates NONE = new RevokedCertificates(List.of());
 
+    /** The size limit for a file's CRLs in DER. The JDK needs up to 16 times their size: a third of the heap. */
+    static final int MAX_DER_BYTES = TlsLoader.MAX_FILE_BYTES / 3;
+
     private static final String PEM = "-----BEGIN ";
     private static final String LABEL = "X509 CRL";
     private static final Interner<RevocationList> SHARED = new Interner<>();
 
     private final List<RevocationList> lists;
 
+    /**
+     * The revocation dates by serial number. They are a fraction of the size of the JDK's objects, which matters because
+     * an open connection retains the CRLs of its handshake.
+     *
+     * @param indirect the CRL itself, if it has entries for other issuers. The JDK's entry set merges equal entries of
+     *     different issuers, so a copy could miss one
+     */
+    private record RevocationList(
+            X500Principal issuer,
+            Map<BigInteger, Instant> dates,
+            @Nullable X509CRL indirect) {
+        static RevocationList of(X509CRL crl) {
+            Map<BigInteger, Instant> dates = new HashMap<>();
+            for (X509CRLEntry entry :
+                    Objects.requireNonNullElse(crl.getRevokedCertificates(), Set.<X509CRLEntry>of())) {
+                if (entry.getCertificateIssuer() != null) {
+                    return new RevocationList(crl.getIssuerX500Principal(), Map.of(), crl);
+                }
+                dates.put(entry.getSerialNumber(), entry.getRevocationDate().toInstant());
+            }
+            return new RevocationList(crl.getIssuerX500Principal(), dates, null);
+        }
+
+        @Nullable Instant revocationDate(X509Certificate certificate) {
+            if (indirect != null) {
+                X509CRLEntry entry = indirect.getRevokedCertificate(certificate);
+                return entry == null ? null : entry.getRevocationDate().toInstant();
+            }
+            return issuer.equals(certificate.getIssuerX500Principal())
+                    ? dates.get(certificate.getSerialNumber())
+                    : null;
+        }
+    }
+
     private RevokedCertificates(List<RevocationList> lists) {
         this.lists = lists;
     }
 
-    /** @param trusted the trusted CAs. If one of them is the issuer of a CRL, the CRL's signature is verified */
-    static RevokedCertificates read(byte[] content, List<X509Certificate> trusted) throws InvalidPemException {
+    /**
+     * Parses a file. Synchronized to bound the memory when several transports reload it at once.
+     *
+     * @param trusted the trusted CAs. If one of them is the issuer of a CRL, the CRL's signature is verified
+     */
+    static synchronized RevokedCertificates read(byte[] content, List<X509Certificate> trusted)
+            throws InvalidPemException {
         List<RevocationList> lists = new ArrayList<>();
-        if (new String(content, StandardCharsets.ISO_8859_1).contains(PEM)) {
-            for (PemFile.Block block : PemFile.parse(content).labelled(LABEL)) {
-                lists.addAll(parse(block.bytes()));
+        for (byte[] der : blocks(content)) {
+            for (X509CRL crl : parse(der)) {
+                checkSignature(crl, trusted);
+                lists.add(SHARED.intern(RevocationList.of(crl)));
             }
-        } else {
-            lists.addAll(parse(content));
         }
         if (lists.isEmpty()) {
             throw new InvalidPemException("contains no CRL");
         }
-        for (RevocationList list : lists) {
-            checkSignature(list, trusted);
-        }
         return new RevokedCertificates(List.copyOf(lists));
     }
 
-    private static List<RevocationList> parse(byte[] der) throws InvalidPemException {
-        try {
-            List<RevocationList> lists = new ArrayList<>();
-            // A text editor or a download may have appended a newline.
-            for (int at = 0; at < der.length && !(at > 0 && Character.isWhitespace(der[at])); ) {
-                Der crl = new Der(der, at, der.length);
-                lists.add(SHARED.intern(new RevocationList(der, crl)));
-                at = crl.end;
+    private static List<byte[]> blocks(byte[] content) throws InvalidPemException {
+        List<byte[]> blocks = new ArrayList<>();
+        if (new String(content, StandardCharsets.ISO_8859_1).contains(PEM)) {
+            for (PemFile.Block block : PemFile.parse(content).labelled(LABEL)) {
+                blocks.add(block.bytes());
             }
-            return lists;
-        } catch (InvalidPemException e) {
+        } else {
+            blocks.add(content);
+        }
+        if (blocks.stream().mapToInt(der -> der.length).sum() > MAX_DER_BYTES) {
+            throw new InvalidPemException("contains more than " + LogText.size(MAX_DER_BYTES)
+                    + " of CRLs in DER, 1/48 of the heap (increase -Xmx to load it)");
+        }
+        return blocks;
+    }
+
+    private static List<X509CRL> parse(byte[] der) throws InvalidPemException {
+        try {
+            List<X509CRL> crls = new ArrayList<>();
+            int end = 0;
+            // Unlike generateCRL, this method does not retain its result in the JDK's cache.
+            for (CRL each : CertificateFactory.getInstance("X.509").generateCRLs(new ByteArrayInputStream(der))) {
+                X509CRL crl = (X509CRL) each;
+                crls.add(crl);
+                end += crl.getEncoded().length;
+            }
+            // The JDK ignores trailing data, which could be a damaged CRL.
+            if (!new String(der, end, der.length - end, StandardCharsets.ISO_8859_1).isBlank()) {
+                throw new CRLException("unexpected data at offset " + end);
+            }
+            return crls;
+        } catch (GeneralSecurityException | RuntimeException e) {
             throw new InvalidPemException("contains a malformed CRL: " + e.getMessage(), e);
         }
     }
@@ -62,14 +137,23 @@ final class RevokedCertificates {
      * Verifies the signature of a CRL that was issued by a trusted CA. CRLs from intermediate CAs cannot be verified,
      * because their certificates are available only during a handshake.
      */
-    private static void checkSignature(RevocationList list, List<X509Certificate> trusted) throws InvalidPemException {
+    private static void checkSignature(X509CRL crl, List<X509Certificate> trusted) throws InvalidPemException {
         List<X509Certificate> issuers = trusted.stream()
-                .filter(ca -> ca.getSubjectX500Principal().equals(list.issuer()))
+                .filter(ca -> ca.getSubjectX500Principal().equals(crl.getIssuerX500Principal()))
                 .toList();
-        if (!issuers.isEmpty() && issuers.stream().noneMatch(list::isSignedBy)) {
+        if (!issuers.isEmpty() && issuers.stream().noneMatch(ca -> isSigned(crl, ca))) {
             throw new InvalidPemException("contains a CRL from "
-                    + CertificateNames.shortened(list.issuer().getName())
+                    + CertificateNames.shortened(crl.getIssuerX500Principal().getName())
                     + " with an invalid signature");
+        }
+    }
+
+    private static boolean isSigned(X509CRL crl, X509Certificate ca) {
+        try {
+            crl.verify(ca.getPublicKey());
+            return true;
+        } catch (GeneralSecurityException differentKey) {
+            return false;
         }
     }
 
@@ -80,16 +164,10 @@ final class RevokedCertificates {
     /** Describes the certificate's revocation, or returns empty if it is not revoked. */
     Optional<String> rejection(X509Certificate certificate) {
         for (RevocationList list : lists) {
-            Optional<String> when;
-            try {
-                when = list.entryFor(certificate)
-                        .map(entry -> "at " + entry.getRevocationDate().toInstant());
-            } catch (InvalidPemException e) {
-                when = Optional.of("in a malformed entry (" + e.problem() + ")");
-            }
-            if (when.isPresent()) {
-                return Optional.of("certificate for " + CertificateNames.describe(certificate) + " was revoked "
-                        + when.get() + " by "
+            Instant date = list.revocationDate(certificate);
+            if (date != null) {
+                return Optional.of("certificate for " + CertificateNames.describe(certificate) + " was revoked at "
+                        + date + " by "
                         + CertificateNames.shortened(list.issuer().getName()));
             }
         }

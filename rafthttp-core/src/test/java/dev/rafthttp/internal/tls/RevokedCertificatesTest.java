@@ -69,12 +69,14 @@ class RevokedCertificatesTest {
         assertOnlyOneIsRevoked(pem(ofOther, list));
         assertOnlyOneIsRevoked(list.getEncoded());
         assertOnlyOneIsRevoked(both.toByteArray());
+        both.write('\n');
+        assertOnlyOneIsRevoked(both.toByteArray());
     }
 
     @Test
-    void shouldLoadCrlFileWhenItHasManyEntries(@TempDir Path directory) throws Exception {
-        X509v2CRLBuilder list = new JcaX509v2CRLBuilder(ca.certificate(), THEN);
-        for (long i = 1; i <= 50_000; i++) {
+    void shouldApplyCrlWhenItIsLargeAndExpired(@TempDir Path directory) throws Exception {
+        X509v2CRLBuilder list = new JcaX509v2CRLBuilder(ca.certificate(), THEN).setNextUpdate(THEN);
+        for (long i = 1; i <= 30_000; i++) {
             list.addCRLEntry(BigInteger.valueOf(i).shiftLeft(64), THEN, CRLReason.superseded);
         }
         list.addCRLEntry(one.getSerialNumber(), THEN, CRLReason.keyCompromise);
@@ -96,6 +98,7 @@ class RevokedCertificatesTest {
                 Extension.certificateIssuer, true, new GeneralNames(new GeneralName(new X500Name("CN=ca")))));
         X509v2CRLBuilder list = new JcaX509v2CRLBuilder(other.certificate(), THEN)
                 .addCRLEntry(two.getSerialNumber(), THEN, CRLReason.superseded)
+                .addCRLEntry(one.getSerialNumber(), THEN, CRLReason.superseded)
                 .addCRLEntry(BigInteger.TEN, THEN, issuer)
                 .addCRLEntry(one.getSerialNumber(), THEN, CRLReason.superseded);
 
@@ -129,6 +132,8 @@ class RevokedCertificatesTest {
         assertProblem(ca.pem().getBytes(StandardCharsets.US_ASCII), "contains no CRL");
         assertProblem(Arrays.copyOf(der, der.length - 1), "contains a malformed CRL: ");
         assertProblem(Arrays.copyOf(pem(ca.revoke(one)), 200), "is truncated: missing END line");
+        assertProblem(Arrays.copyOf(der, der.length + 1), "contains a malformed CRL: ");
+        assertProblem(new byte[RevokedCertificates.MAX_DER_BYTES + 1], "contains more than ");
         assertProblem(pem(forged), "contains a CRL from CN=ca with an invalid signature");
     }
 
