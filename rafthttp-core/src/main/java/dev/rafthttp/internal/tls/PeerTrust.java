@@ -6,20 +6,15 @@ import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
-import java.security.cert.CertPath;
-import java.security.cert.CertPathValidator;
+import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertPathValidatorException.BasicReason;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
-import java.security.cert.CertificateFactory;
 import java.security.cert.CertificateNotYetValidException;
-import java.security.cert.PKIXParameters;
-import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -48,6 +43,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
     private final CertificateCheck identity;
 
     private interface Validation {
+        /** @param path the leaf alone, or a path that has passed PKIX validation */
         void run(X509Certificate[] path) throws CertificateException;
     }
 
@@ -134,8 +130,8 @@ final class PeerTrust extends X509ExtendedTrustManager {
     /** @param presented the chain that the peer presented, leaf first */
     private void check(X509Certificate[] presented, Validation validation) throws CertificateException {
         List<X509Certificate> chain = issuers.withoutUntrustedCas(List.of(presented));
-        // The JDK tries no other path if an ordered chain contains an expired CA, and reorders only short chains.
-        List<X509Certificate> path = issuers.path(chain).orElse(chain.subList(0, 1));
+        // A trust manager tries no other path if an ordered chain has an expired CA, and reorders only short ones.
+        List<X509Certificate> path = issuers.validPathOrLeaf(chain);
         try {
             validation.run(path.toArray(X509Certificate[]::new));
         } catch (CertificateException e) {
@@ -157,15 +153,6 @@ final class PeerTrust extends X509ExtendedTrustManager {
             if (usage == null || usage[0] || path.length == 1) {
                 jdk.run(path);
                 return;
-            }
-            try {
-                PKIXParameters parameters = new PKIXParameters(Set.of(new TrustAnchor(path[path.length - 1], null)));
-                parameters.setRevocationEnabled(false);
-                CertPath belowAnchor = CertificateFactory.getInstance("X.509")
-                        .generateCertPath(List.of(path).subList(0, path.length - 1));
-                CertPathValidator.getInstance("PKIX").validate(belowAnchor, parameters);
-            } catch (GeneralSecurityException e) {
-                throw new CertificateException(e.getMessage(), e);
             }
             if (!Certificates.allowsAuthentication(leaf, isServer)) {
                 throw new CertificateException(
@@ -206,7 +193,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
      */
     private CertificateException explained(List<X509Certificate> chain, CertificateException failure) {
         String own = "certificate for " + CertificateNames.describe(chain.get(0));
-        List<X509Certificate> path = issuers.pathOrPrefix(chain);
+        List<X509Certificate> path = issuers.latestIssuers(chain);
         if (!issuers.contains(path.get(path.size() - 1))) {
             X500Principal issuer = path.get(path.size() - 1).getIssuerX500Principal();
             boolean isNameTrusted = !issuers.named(issuer).isEmpty();
@@ -222,7 +209,16 @@ final class PeerTrust extends X509ExtendedTrustManager {
                 return new CertificateException(Certificates.validity(each), e);
             }
         }
-        return new CertificateException(own + " failed validation: " + failure.getMessage(), failure);
+        String reason = failure.getMessage();
+        if (failure.getCause() instanceof CertPathBuilderException) {
+            try {
+                // Unlike building a path, validating one names the violated constraint.
+                validator.checkClientTrusted(path.toArray(X509Certificate[]::new), ANY_KEY_EXCHANGE);
+            } catch (CertificateException e) {
+                reason = e.getMessage();
+            }
+        }
+        return new CertificateException(own + " failed validation: " + reason, failure);
     }
 
     @Override

@@ -20,6 +20,7 @@ import org.bouncycastle.asn1.DERSequence;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
 import org.bouncycastle.asn1.x509.DSAParameter;
+import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.bouncycastle.asn1.x509.Time;
 import org.bouncycastle.asn1.x509.V1TBSCertificateGenerator;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the reasons given for rejecting a peer's certificate. */
 class PeerTrustTest {
@@ -72,6 +74,20 @@ class PeerTrustTest {
         };
 
         assertThat(trust.rejection(chain, false, true).orElseThrow()).endsWith("\"CN=removed\", which is not trusted");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {KeyUsage.digitalSignature, KeyUsage.keyEncipherment})
+    void shouldRejectOnlyNewConnectionsWhenIntermediateHasExpired(int keyUsage) {
+        TestCa issuer = ca.intermediate("issuer");
+        X509Certificate leaf =
+                issuer.issueForPurpose("peer", "127.0.0.1", false, keyUsage).certificate();
+        X509Certificate[] valid = {leaf, issuer.certificate()};
+        X509Certificate[] expired = {leaf, ca.reissue(issuer, Instant.now().minusSeconds(60))};
+
+        assertThat(trust.rejection(valid, false, false)).isEmpty();
+        assertThat(trust.rejection(expired, false, false).orElseThrow()).contains("CN=issuer", "expired at");
+        assertThat(trust.rejection(expired, false, true)).isEmpty();
     }
 
     @Test
