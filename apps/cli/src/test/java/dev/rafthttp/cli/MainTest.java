@@ -215,13 +215,23 @@ class MainTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-        member-id --naem a | Possible solutions: --name
+        member-id --naem a | Did you mean: --name?
+        sidecar --crl-file | Did you mean: --peer-crl-file?
+        member             | Did you mean: rafthttp member-id?
         sidcar             | rafthttp sidecar
         """)
     void shouldSuggestCorrectionWhenNameIsMisspelled(String arguments, String suggestion) {
         assertThat(run(arguments.split(" ", -1))).isEqualTo(2);
 
         assertThat(errLines()).hasSize(3).element(1).asString().contains(suggestion);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"dmeo", "restart", "sidecar --pepper"})
+    void shouldSuggestNothingWhenNoNameIsSimilar(String arguments) {
+        assertThat(run(arguments.split(" ", -1))).isEqualTo(2);
+
+        assertThat(errLines()).hasSize(2);
     }
 
     @ParameterizedTest

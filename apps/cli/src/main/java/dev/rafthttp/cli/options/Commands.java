@@ -5,14 +5,14 @@ import dev.rafthttp.admin.config.Terminal;
 import dev.rafthttp.admin.config.Version;
 import dev.rafthttp.internal.net.PeerUrls;
 import java.io.PrintStream;
-import java.io.PrintWriter;
-import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,7 +53,10 @@ public final class Commands {
             return execute(root, words, environment, out, warning -> err.println(prefix + "warning: " + warning));
         } catch (UnmatchedArgumentException e) {
             err.println(prefix + Terminal.oneLine(PeerUrls.redact(describeUnmatched(e))));
-            e.printSuggestions(new PrintWriter(err, true, StandardCharsets.UTF_8));
+            List<String> similar = similarNames(e);
+            if (!similar.isEmpty()) {
+                err.println("Did you mean: " + String.join(" or ", similar) + "?");
+            }
             err.println("Run '" + command.getCommandSpec().qualifiedName() + " --help' for usage.");
             return CommandLine.ExitCode.USAGE;
         } catch (ParameterException e) {
@@ -179,6 +182,31 @@ public final class Commands {
         }
         String kind = failure.getCommandLine().getParent() == null ? "unknown command" : "unexpected argument";
         return kind + " \"" + failure.getUnmatched().get(0) + "\"";
+    }
+
+    /** Replaces picocli's suggestions, which include any name that shares two letters with the argument. */
+    private static List<String> similarNames(UnmatchedArgumentException failure) {
+        CommandSpec spec = failure.getCommandLine().getCommandSpec();
+        String typed = failure.getUnmatched().stream().findFirst().orElse("").replaceAll("^-+|=.*", "");
+        boolean isOption = failure.isUnknownOption();
+        return (isOption ? spec.optionsMap() : spec.subcommands())
+                .keySet().stream()
+                        .filter(name -> typed.length() > 1 && isSimilar(typed, name.replaceFirst("^-+", "")))
+                        .map(name -> isOption ? name : "rafthttp " + name)
+                        .toList();
+    }
+
+    /** Matches a prefix, whole words, or a name with one letter added, omitted, replaced or moved. */
+    private static boolean isSimilar(String typed, String name) {
+        return name.startsWith(typed)
+                || (name + "-").contains("-" + typed + "-")
+                || !Collections.disjoint(withoutAtMostOneLetter(typed), withoutAtMostOneLetter(name));
+    }
+
+    private static List<String> withoutAtMostOneLetter(String word) {
+        return IntStream.rangeClosed(0, word.length())
+                .mapToObj(i -> new StringBuilder(word).delete(i, i + 1).toString())
+                .toList();
     }
 
     /** Formats a parse error. Converter failures use the same format as {@link OptionException}. */
