@@ -102,8 +102,8 @@ class AttachCommandIT {
         start(
                 new Running(),
                 new SidecarCommand(stop),
-                common + "/a --member-id=a --listen-node=" + https + " --node-cert-file=" + tls.certFile()
-                        + " --node-key-file=" + tls.keyFile());
+                common + "/a --member-id=a --max-message-bytes=2MiB --listen-node=" + https + " --node-cert-file="
+                        + tls.certFile() + " --node-key-file=" + tls.keyFile());
         start(new Running(), new SidecarCommand(stopSecondSidecar), common + "/b --member-id=b --listen-node=" + unix);
         awaitStatus(first, "member a");
         awaitStatus(second, "member b");
@@ -158,8 +158,15 @@ class AttachCommandIT {
                 "{'to':'11'}",
                 "{'membership':{'members':[{'id':'b'}]}}",
                 "{'membership':{'members':[{'id':'12'}]}}",
-                "{'type':'MsgSnap','to':'8'}",
-                "{'type':'MsgApp','to':'9'}");
+                "{'type':'MsgSnap','to':'8','snapshot':{'metadata':{'index':1}}}",
+                "{'type':'MsgApp','to':'9'}",
+                "{'type':'MsgSnap','to':'11'}",
+                "{'type':'MsgProp','to':'11'}",
+                "{'type':'MsgHup','to':'11'}",
+                "{'type':'MsgApp','to':'11','from':'5'}",
+                "{'type':'MsgApp','to':'11','context':'" + "A".repeat(3 << 20) + "'}",
+                "{'type':'MsgApp','to':'7'}",
+                "{'type':'MsgApp','to':'7'}");
 
         assertThat(node.exitStatus()).isEqualTo(3);
         assertThat(node.err.toString(UTF_8))
@@ -171,7 +178,13 @@ class AttachCommandIT {
                         "line 5: invalid membership.members[0].id \"b\"",
                         "line 6: ",
                         "line 7: cannot send the snapshot: unknown peer 8",
-                        "message dropped: unknown peer 9")
+                        "line 8: message dropped: unknown peer 9",
+                        "line 9: missing field snapshot",
+                        "line 10: missing field entries",
+                        "line 11: cannot send MsgHup",
+                        "line 12: sender 5 is not the local member",
+                        "line 13: message of ",
+                        "line 15 or earlier: message dropped: unknown peer 7")
                 .doesNotContain("line 2", "Exception");
         assertThat(node.lines())
                 .contains(

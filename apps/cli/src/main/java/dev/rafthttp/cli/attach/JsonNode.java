@@ -19,6 +19,7 @@ import dev.rafthttp.session.Ping;
 import dev.rafthttp.session.RaftMessage;
 import dev.rafthttp.session.SnapshotOffer;
 import dev.rafthttp.session.ToNode;
+import dev.rafthttp.sidecar.session.Outgoing;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,9 +27,11 @@ import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -73,6 +76,10 @@ final class JsonNode {
     /** When the current wait for the sidecar times out. Empty while a frame is being printed. */
     private volatile OptionalLong readDeadline = after(CONNECT_TIMEOUT);
 
+    /** The input lines by recipient. A loss report names only the recipient, and can cover several messages. */
+    private final Map<Long, String> sentLines = new ConcurrentHashMap<>();
+
+    private volatile long maxMessageBytes;
     private volatile boolean exitsOnPing;
     private volatile boolean hasRejectedInput;
 
@@ -149,6 +156,7 @@ final class JsonNode {
                 readDeadline = OptionalLong.empty();
                 onFrame(frame, snapshots);
                 if (frame.hasWelcome()) {
+                    maxMessageBytes = frame.getWelcome().getMaxMessageBytes();
                     start(() -> sendAll(in, socket, snapshots, keepOpen));
                 }
                 readDeadline = after(READ_TIMEOUT);
@@ -187,7 +195,8 @@ final class JsonNode {
             case LOSS -> {
                 print(PRINTER.print(frame));
                 if (!frame.getLoss().getDetail().isEmpty()) {
-                    reject("message dropped: " + frame.getLoss().getDetail());
+                    reject(sentLines.getOrDefault(frame.getLoss().getMember(), "") + "message dropped: "
+                            + frame.getLoss().getDetail());
                 }
             }
             case GOODBYE -> {
@@ -260,9 +269,7 @@ final class JsonNode {
             return true;
         }
         RoutedMessage routed = MessageJson.parseSent(json, new MemberId(hello.getMember()));
-        if (!routed.message().hasType()) {
-            throw new IllegalArgumentException("missing field type: specify a message type, such as MsgHeartbeat");
-        }
+        validate(routed);
         if (routed.message().getType() == MessageType.MsgSnap) {
             try {
                 snapshots.send(routed);
@@ -272,11 +279,37 @@ final class JsonNode {
             }
             return true;
         }
+        sentLines.compute(routed.to(), (to, earlier) -> "line " + number + (earlier == null ? ": " : " or earlier: "));
         frame.getMessageBuilder()
                 .setMember(routed.to())
                 .setGroup(routed.group())
                 .setRaftpb(routed.message().toByteString());
         return write(socket, frame);
+    }
+
+    /** Rejects a message while its line is known. The sidecar does not check for missing content, but Raft needs it. */
+    private void validate(RoutedMessage routed) {
+        Message message = routed.message();
+        MessageType type = message.getType();
+        if (!message.hasType()) {
+            throw new IllegalArgumentException("missing field type: specify a message type, such as MsgHeartbeat");
+        }
+        if (type == MessageType.MsgSnap && message.getSnapshot().getSerializedSize() == 0) {
+            throw new IllegalArgumentException("missing field snapshot: a MsgSnap needs metadata or data");
+        }
+        // A node with its own format uses the context instead of entries.
+        if ((type == MessageType.MsgProp || type == MessageType.MsgReadIndex)
+                && message.getEntriesCount() == 0
+                && !message.hasContext()) {
+            throw new IllegalArgumentException("missing field entries: a " + type + " needs at least one entry");
+        }
+        if (type != MessageType.MsgSnap && message.getSerializedSize() > maxMessageBytes) {
+            throw new IllegalArgumentException("message of " + message.getSerializedSize()
+                    + " bytes exceeds the sidecar's --max-message-bytes of " + maxMessageBytes);
+        }
+        Outgoing.rejection(new MemberId(hello.getMember()), routed).ifPresent(error -> {
+            throw new IllegalArgumentException(error);
+        });
     }
 
     private void printResult(long line, String error) {

@@ -28,6 +28,7 @@ import dev.rafthttp.sidecar.peers.Peers;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.LongAdder;
@@ -169,20 +170,33 @@ public final class Outgoing {
     RoutedMessage accept(RaftMessage frame, boolean isTransfer) throws InvalidMessageException {
         Message message = parse(frame);
         RoutedMessage routed = routed(frame, message);
-        DropReason reason = frame.getRaftpb().isEmpty()
-                ? DropReason.EMPTY
-                : routed.isInGroup() ? rules.checkType(message) : rules.checkSent(message);
-        if (reason == null && (message.getType() == MessageType.MsgSnap) != isTransfer) {
-            reason = DropReason.WRONG_LANE;
-        } else if (reason == null && !routed.isInGroup() && message.getTo() != routed.to()) {
-            reason = DropReason.TO_MISMATCH;
-        } else if (reason == null && !peers.isKnown(routed.to())) {
+        DropReason reason = frame.getRaftpb().isEmpty() ? DropReason.EMPTY : check(rules, routed, isTransfer);
+        if (reason == null && !peers.isKnown(routed.to())) {
             reason = DropReason.UNKNOWN_PEER;
         }
         if (reason != null) {
-            throw new InvalidMessageException(routed, reason, explain(reason, routed));
+            throw new InvalidMessageException(routed, reason, explain(member, reason, routed));
         }
         return routed;
+    }
+
+    /** Returns why the member's sidecar would drop a message regardless of its peers and limits, if it would. */
+    public static Optional<String> rejection(MemberId member, RoutedMessage routed) {
+        boolean isTransfer = routed.message().getType() == MessageType.MsgSnap;
+        return Optional.ofNullable(check(new MessageRules(member, any -> false, true), routed, isTransfer))
+                .map(reason -> explain(member, reason, routed));
+    }
+
+    private static @Nullable DropReason check(MessageRules rules, RoutedMessage routed, boolean isTransfer) {
+        Message message = routed.message();
+        DropReason reason = routed.isInGroup() ? rules.checkType(message) : rules.checkSent(message);
+        if (reason != null) {
+            return reason;
+        }
+        if ((message.getType() == MessageType.MsgSnap) != isTransfer) {
+            return DropReason.WRONG_LANE;
+        }
+        return routed.isInGroup() || message.getTo() == routed.to() ? null : DropReason.TO_MISMATCH;
     }
 
     private RoutedMessage routed(RaftMessage frame, Message message) {
@@ -217,7 +231,7 @@ public final class Outgoing {
                         + "): " + cause.getMessage());
     }
 
-    private String explain(DropReason reason, RoutedMessage routed) {
+    private static String explain(MemberId member, DropReason reason, RoutedMessage routed) {
         Message message = routed.message();
         return switch (reason) {
             case EMPTY -> "the message is empty";
@@ -226,7 +240,7 @@ public final class Outgoing {
             case TO_MISMATCH ->
                 "the message is addressed to " + id(message.getTo()) + ", but its frame names member "
                         + id(routed.to());
-            case UNKNOWN_PEER -> explainRecipient(routed.to());
+            case UNKNOWN_PEER -> explainRecipient(member, routed.to());
             case WRONG_LANE ->
                 message.getType() == MessageType.MsgSnap
                         ? "a MsgSnap must be sent as a snapshot, on a connection of its own"
@@ -235,7 +249,7 @@ public final class Outgoing {
         };
     }
 
-    private String explainRecipient(long to) {
+    private static String explainRecipient(MemberId member, long to) {
         if (to == 0) {
             return "the message has no recipient";
         }
