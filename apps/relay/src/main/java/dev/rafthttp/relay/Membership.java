@@ -8,6 +8,7 @@ import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.http.RejectedRequestException;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.admin.state.StateFileException;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Removal;
@@ -147,7 +148,8 @@ final class Membership {
         try {
             proxies.checkPeerLimit(all());
         } catch (IllegalStateException e) {
-            throw new CannotRunException("cannot relay traffic for " + all().size() + " members: " + e.getMessage(), e);
+            throw new CannotRunException(
+                    "cannot relay traffic for " + LogText.count(all().size(), "member") + ": " + e.getMessage(), e);
         }
         if (isNewlyLearned) {
             all().forEach(this::checkScheme);

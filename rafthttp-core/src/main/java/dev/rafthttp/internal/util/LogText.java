@@ -47,9 +47,9 @@ public final class LogText {
         return type + ofGroup(group);
     }
 
-    /** Formats a count and a noun with a regular plural: {@code 1 message}, {@code 2 messages}. */
+    /** Formats a count and a noun with a regular plural: {@code 1 message}, {@code 2 entries}. */
     public static String count(long count, String noun) {
-        return count + " " + noun + (count == 1 ? "" : "s");
+        return count + " " + (count == 1 ? noun : noun.replaceFirst("(?<![aeou])y$", "ie") + "s");
     }
 
     /** Formats a number of bytes with a binary unit, such as {@code 1.5 MiB}. */

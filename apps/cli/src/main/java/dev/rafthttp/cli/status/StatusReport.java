@@ -8,6 +8,7 @@ import dev.rafthttp.cli.status.Status.Follower;
 import dev.rafthttp.cli.status.Status.Lane;
 import dev.rafthttp.cli.status.Status.Quorum;
 import dev.rafthttp.cli.tap.ReportedNames;
+import dev.rafthttp.internal.util.LogText;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -64,7 +65,9 @@ final class StatusReport {
             summary.put("term", raft.term().toString());
         }
         if (raft.commit() != null) {
-            summary.put("commit", raft.commit() + ", " + Math.round(raft.commitsPerSecond()) + " entries/s");
+            summary.put(
+                    "commit",
+                    raft.commit() + ", " + LogText.count(Math.round(raft.commitsPerSecond()), "entry") + "/s");
         }
         if (raft.quorum() != null) {
             summary.put("quorum", quorum(raft.quorum()));
@@ -95,14 +98,15 @@ final class StatusReport {
     }
 
     private static String quorum(Quorum quorum) {
-        return quorum.connected() + " of " + quorum.voters() + " voters connected, " + quorum.needed() + " needed"
+        return quorum.connected() + " of " + LogText.count(quorum.voters(), "voter") + " connected, " + quorum.needed()
+                + " needed"
                 + (quorum.tolerates() < 0 ? "" : ", failure tolerance " + quorum.tolerates())
                 + (quorum.assumed() ? " (assuming all members are voters)" : "");
     }
 
     private String election(Election last) {
         String outcome = switch (last.outcome()) {
-            case "open" -> "no winner yet after " + last.campaigns() + " campaign(s)";
+            case "open" -> "no winner yet after " + LogText.count(last.campaigns(), "campaign");
             case "won" -> name(last.winner()) + " won term " + last.term();
             default -> name(last.winner()) + " remained leader";
         };
@@ -171,9 +175,7 @@ final class StatusReport {
 
     private static String lag(Follower follower) {
         long entries = follower.lagEntries();
-        return entries == 0
-                ? "0"
-                : entries + (entries == 1 ? " entry, " : " entries, ") + seconds(follower.lagSeconds());
+        return entries == 0 ? "0" : LogText.count(entries, "entry") + ", " + seconds(follower.lagSeconds());
     }
 
     private static String seconds(double seconds) {

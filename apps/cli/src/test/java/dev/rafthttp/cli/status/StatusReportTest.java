@@ -19,13 +19,15 @@ class StatusReportTest {
     }
 
     @Test
-    void shouldUseSingularWhenFollowerLacksOneEntry() {
+    void shouldUseSingularWhenCountIsOne() {
         StatusReport report = report("", """
-                state: led, leader: '1', term: 6, commit: 900, commitsPerSecond: 0, unreachable: [], elections: [],
+                state: led, leader: '1', term: 6, commit: 900, commitsPerSecond: 1.2, unreachable: [],
+                quorum: {voters: 1, needed: 1, connected: 1, tolerates: 0},
+                elections: [{started: '2026-12-27T04:00:01Z', outcome: open, campaigns: 1}],
                 followers: [{member: '2', responding: true, match: 899, lagEntries: 1, lagSeconds: 12}]
                 """);
 
-        assertThat(report.text()).contains("1 entry, 12 s");
+        assertThat(report.text()).contains("1 entry, 12 s", "1 entry/s", "1 of 1 voter connected", "1 campaign\n");
     }
 
     @Test

@@ -176,7 +176,8 @@ public final class Diagnosis {
                 .filter(quorum -> quorum.tolerates() < 0)
                 .ifPresent(quorum -> add(
                         Kind.NO_QUORUM,
-                        "No quorum: " + quorum.connected() + " of " + quorum.voters() + " voters connected"));
+                        "No quorum: " + quorum.connected() + " of " + LogText.count(quorum.voters(), "voter")
+                                + " connected"));
         int leaderless = raft.groups()
                 .map(groups -> groups.states().getOrDefault(State.LEADERLESS, 0))
                 .orElse(0);

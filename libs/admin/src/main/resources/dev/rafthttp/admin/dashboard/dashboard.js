@@ -10,7 +10,7 @@ import { draw } from "./picture.js";
 import { showRaft } from "./raft.js";
 import { showTable, stated, text } from "./table.js";
 import { tap } from "./tap.js";
-import { bytes, count, duration, hasEnded, plural, progress, rate, reasons, saved, time } from "./words.js";
+import { bytes, count, duration, hasEnded, perSecond, plural, progress, rate, reasons, saved, time } from "./words.js";
 
 const STATUS_MILLIS = 1000;
 const SAMPLE_MILLIS = 5000;
@@ -60,8 +60,8 @@ function showVerdict() {
   const waiting = cluster.links.reduce((all, each) => all + each.waiting, 0);
   const dropped = cluster.links.reduce((all, each) => all + each.droppedSum, 0);
   const parts = cluster.self
-    ? [`${rate(total("sent"))} messages/s sent`, `${rate(total("received"))} received`]
-    : [`${rate(total("sent"))} messages/s`];
+    ? [`${perSecond(total("sent"), "message", "messages")} sent`, `${rate(total("received"))} received`]
+    : [perSecond(total("sent"), "message", "messages")];
   parts.push(`${count(waiting)} queued`, `${dropped === 0 ? "none" : count(dropped)} dropped since startup`);
   const compressed = bytesOf(cluster.links);
   if (compressed.bytesBefore > 0) {

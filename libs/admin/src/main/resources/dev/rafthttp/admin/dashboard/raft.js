@@ -2,7 +2,7 @@
 
 import { $, children, element, mark, narrow, write } from "./dom.js";
 import { showTable, stated, text } from "./table.js";
-import { count, plural, rate, span, time } from "./words.js";
+import { count, perSecond, plural, span, time } from "./words.js";
 
 const known = (value, format) => (value === undefined ? "–" : format(value));
 
@@ -25,7 +25,7 @@ function showFacts({ raft, nameOf }) {
     showFact("leader", isLost ? "bad" : "warn", isLost ? "none" : "silent", raft.lastLeader ? `was ${nameOf(raft.lastLeader)}` : "");
   }
   showFact("term", "", known(raft.term, count), "");
-  showFact("commit", "", known(raft.commit, count), raft.commit ? `${rate(raft.commitsPerSecond)} entries/s` : "");
+  showFact("commit", "", known(raft.commit, count), raft.commit ? perSecond(raft.commitsPerSecond, "entry", "entries") : "");
   const { connected, voters, needed, tolerates, assumed } = raft.quorum;
   const spare = tolerates < 0 ? `needs ${needed}` : tolerates === 0 ? "cannot tolerate a failure" : plural(tolerates, "tolerates 1 failure", "tolerates # failures");
   const state = tolerates < 0 ? "bad" : connected < voters ? "warn" : "";

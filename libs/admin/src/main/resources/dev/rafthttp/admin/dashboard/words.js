@@ -18,6 +18,11 @@ export function rate(value) {
   return value === null || value === undefined ? "–" : value < 10 ? short.format(value) : whole.format(value);
 }
 
+/** Formats a rate with its singular or plural unit. */
+export function perSecond(value, one, many) {
+  return `${rate(value)} ${rate(value) === "1" ? one : many}/s`;
+}
+
 /** Formats a duration given in nanoseconds. */
 export function duration(nanos) {
   const millis = nanos / 1e6;
@@ -58,7 +63,7 @@ function roughly(seconds) {
 }
 
 export function bytes(value) {
-  const units = ["bytes", "KiB", "MiB", "GiB", "TiB"];
+  const units = [value === 1 ? "byte" : "bytes", "KiB", "MiB", "GiB", "TiB"];
   const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, value)) / 10));
   return `${power === 0 ? value : short.format(value / 1024 ** power)} ${units[power]}`;
 }
