@@ -25,7 +25,7 @@ x-etcd: &etcd
   build:
     context: ../docker/etcd
     args:
-      ETCD_VERSION: ${ETCD_VERSION:-3.7.3}
+      ETCD_VERSION: ${ETCD_VERSION:-3.7.4}
 
 x-etcd-environment: &etcd-environment
   ETCD_INITIAL_CLUSTER: *frontends

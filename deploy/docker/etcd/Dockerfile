@@ -4,7 +4,7 @@ ARG BUILD_IMAGE=golang:1.26-bookworm
 ARG BASE_IMAGE=debian:bookworm-slim
 
 FROM ${BUILD_IMAGE} AS build
-ARG ETCD_VERSION=3.7.3
+ARG ETCD_VERSION=3.7.4
 WORKDIR /build
 # etcd 3.4 is not available as a Go module, so install the Debian package.
 RUN if [ -x /usr/local/bin/etcd ]; then exit; fi; \
