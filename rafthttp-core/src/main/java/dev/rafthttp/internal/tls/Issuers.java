@@ -32,6 +32,8 @@ import javax.security.auth.x500.X500Principal;
 final class Issuers {
     static final Issuers NONE = new Issuers(List.of());
 
+    private static final int KEY_CERT_SIGN = 5;
+
     private final Map<X500Principal, List<X509Certificate>> bySubject;
 
     Issuers(Collection<X509Certificate> trusted) {
@@ -85,7 +87,7 @@ final class Issuers {
     List<X509Certificate> validPathOrLeaf(List<X509Certificate> chain) {
         List<X509Certificate> candidates = all(chain);
         Set<TrustAnchor> anchors = candidates.stream()
-                .filter(this::contains)
+                .filter(ca -> contains(ca) && mayIssue(ca))
                 .map(ca -> new TrustAnchor(ca, null))
                 .collect(Collectors.toSet());
         if (anchors.isEmpty() || contains(chain.get(0))) {
@@ -108,6 +110,13 @@ final class Issuers {
         } catch (GeneralSecurityException noValidPath) {
             return chain.subList(0, 1);
         }
+    }
+
+    /** PKIX does not check a trust anchor, but the trusted CA file may contain a member's own certificate. */
+    private static boolean mayIssue(X509Certificate anchor) {
+        boolean[] usage = anchor.getKeyUsage();
+        return anchor.getVersion() < 3
+                || (anchor.getBasicConstraints() >= 0 && (usage == null || usage[KEY_CERT_SIGN]));
     }
 
     /** Returns whether signatures link the leaf to a trusted CA. Validates nothing else. */

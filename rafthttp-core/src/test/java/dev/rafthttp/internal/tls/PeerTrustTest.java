@@ -90,6 +90,19 @@ class PeerTrustTest {
         assertThat(trust.rejection(expired, false, true)).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {KeyUsage.digitalSignature, KeyUsage.keyEncipherment})
+    void shouldRejectCertificateWhenTrustedIssuerIsNotCa(int keyUsage) {
+        X509Certificate[] pinned = {ca.asLeaf()};
+        X509Certificate[] issued = {
+            ca.issueForPurpose("peer", "127.0.0.1", false, keyUsage).certificate()
+        };
+        PeerTrust pinning = PeerTrust.of(List.of(pinned), AllowedPeers.ANY, RevokedCertificates.NONE);
+
+        assertThat(pinning.rejection(pinned, false, false)).isEmpty();
+        assertThat(pinning.rejection(issued, false, false)).isPresent();
+    }
+
     @Test
     @Timeout(value = 30, threadMode = ThreadMode.SEPARATE_THREAD)
     void shouldRejectChainWithoutUsingItsKeysWhenNoTrustedCaIssuedThem() throws Exception {
