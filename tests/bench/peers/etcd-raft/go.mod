@@ -30,4 +30,4 @@ require (
 	golang.org/x/time v0.15.0 // indirect
 )
 
-replace rafthttp.dev/sidecar => ../../../clients/go
+replace rafthttp.dev/sidecar => ../../../../clients/go
