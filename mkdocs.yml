@@ -87,6 +87,7 @@ nav:
       - design/benchmarks.md
       - design/comparison.md
       - design/compatibility.md
+      - design/findings.md
       - design/jetty.md
       - design/testing.md
       - design/cluster-tests.md
