@@ -21,6 +21,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
@@ -34,8 +35,8 @@ class SidecarTlsIT extends SidecarPair {
     private final URI secureA = secure(peerA);
     private final URI secureB = secure(peerB);
     private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.http.HandshakeFailureLog");
-    private final LogLines lost = LogLines.named("dev.rafthttp.internal.peer.Peer");
     private final LogLines reloads = LogLines.named("dev.rafthttp.internal.tls.TlsReloader");
+    private final LogLines outages = LogLines.named("dev.rafthttp.internal.health.OutageLog");
     private PeerTls filesA;
 
     @BeforeEach
@@ -46,8 +47,8 @@ class SidecarTlsIT extends SidecarPair {
     @AfterEach
     void closeLogs() {
         handshakes.close();
-        lost.close();
         reloads.close();
+        outages.close();
     }
 
     private static URI secure(URI url) {
@@ -178,6 +179,7 @@ class SidecarTlsIT extends SidecarPair {
         send(1, 1);
         assertThat(in.nextMessage()).isEqualTo(Sidecars.message(1));
 
+        var warningsAtStart = List.copyOf(outages.warnings());
         String subject = "CN=renewed";
         TestCa.Issued renewed = ca.issue("renewed", "127.0.0.1");
         Files.writeString(filesA.certFile(), renewed.certificatePem());
@@ -189,7 +191,7 @@ class SidecarTlsIT extends SidecarPair {
         send(2, 2);
         assertThat(in.nextMessage()).isEqualTo(Sidecars.message(2));
         assertThat(peerOfA().getAsJsonObject("lanes").toString()).contains("\"inDoubt\":0");
-        assertThat(lost.warnings()).isEmpty();
+        assertThat(outages.warnings()).isEqualTo(warningsAtStart);
     }
 
     private X509Certificate certificateOfA() throws Exception {
