@@ -57,8 +57,10 @@ class DialingIT {
     }
 
     private JettyRaftTransport start(MemberId id, UnaryOperator<JettyRaftTransport.Builder> options) {
-        JettyRaftTransport transport = options.apply(
-                        JettyRaftTransport.builder(id, CLUSTER).listen("127.0.0.1", 0))
+        // A dial that times out on a busy machine would be repeated with batches.
+        JettyRaftTransport transport = options.apply(JettyRaftTransport.builder(id, CLUSTER)
+                        .listen("127.0.0.1", 0)
+                        .unreachableTimeout(Duration.ofSeconds(20)))
                 .build(id.equals(B) ? inboxOfB : new RecordingCallback());
         running.add(0, transport);
         transport.start();

@@ -31,8 +31,10 @@ import dev.rafthttp.testkit.RawConnection;
 import dev.rafthttp.transport.JettyRaftTransport;
 import dev.rafthttp.zstd.ZstdCompression;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketException;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -330,7 +332,12 @@ class UploadIT {
     void shouldCloseConnectionWhenReceivingRelayIsDown() {
         Relay sender = start(besideB);
 
-        assertThat(post().isClosedByPeer()).isTrue();
+        try {
+            assertThat(post().isClosedByPeer()).isTrue();
+        } catch (UncheckedIOException e) {
+            // If a dial has already failed, the relay closes the connection while the data is still being written.
+            assertThat(e).hasCauseInstanceOf(SocketException.class);
+        }
         awaitCounts(sender, 0, Map.of("unreachable", 1L));
     }
 
