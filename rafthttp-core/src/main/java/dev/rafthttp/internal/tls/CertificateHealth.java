@@ -55,7 +55,7 @@ final class CertificateHealth {
     }
 
     private void inspect(Credential own, boolean isServer, CertificateCheck names) {
-        for (X509Certificate each : trust.issuers().latestIssuers(own.chain())) {
+        for (X509Certificate each : trust.issuers().pathOrPrefix(own.chain())) {
             Path file = own.chain().contains(each)
                     ? own.file()
                     : tls.trustedCaFile().orElse(own.file());
@@ -80,7 +80,7 @@ final class CertificateHealth {
         Link leaf = new Link(own.file(), own.file(), own.certificate());
         names.rejection(own.certificate())
                 .ifPresent(reason -> defects.add(leaf.problem(Kind.CERTIFICATE_UNTRUSTED, reason)));
-        if (tls.clientCertAuth() && !trust.issuers().reachesTrustedCa(own.chain())) {
+        if (tls.clientCertAuth() && trust.issuers().path(own.chain()).isEmpty()) {
             defects.add(leaf.problem(
                     Kind.CERTIFICATE_UNTRUSTED,
                     "was not issued by a CA in " + tls.trustedCaFile().orElseThrow()

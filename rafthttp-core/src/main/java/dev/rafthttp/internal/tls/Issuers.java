@@ -1,21 +1,17 @@
 package dev.rafthttp.internal.tls;
 
 import java.security.GeneralSecurityException;
-import java.security.cert.CertPathBuilder;
-import java.security.cert.CertStore;
-import java.security.cert.CollectionCertStoreParameters;
-import java.security.cert.PKIXBuilderParameters;
-import java.security.cert.PKIXCertPathBuilderResult;
-import java.security.cert.TrustAnchor;
-import java.security.cert.X509CertSelector;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -26,13 +22,11 @@ import javax.security.auth.x500.X500Principal;
  * A set of trusted CAs, which finds the issuers of a certificate. As in Go, the certificates that follow the leaf in a
  * chain are only candidates: they may be in any order, repeated, expired or unrelated. Immutable.
  *
- * <p>The JDK builds the path for a handshake. It returns nothing for an expired chain and stops at the first trusted CA,
- * so expiry and revocation checks need the other methods.
+ * <p>This class only orders certificates, and the JDK validates them. Its {@code CertPathBuilder} cannot do the
+ * ordering: it tries every path through CAs that sign each other, so a peer could occupy a thread indefinitely.
  */
 final class Issuers {
     static final Issuers NONE = new Issuers(List.of());
-
-    private static final int KEY_CERT_SIGN = 5;
 
     private final Map<X500Principal, List<X509Certificate>> bySubject;
 
@@ -83,61 +77,50 @@ final class Issuers {
         return all;
     }
 
-    /** Returns a path from the leaf to a trusted CA that the JDK has validated, or only the leaf if there is none. */
-    List<X509Certificate> validPathOrLeaf(List<X509Certificate> chain) {
-        List<X509Certificate> candidates = all(chain);
-        Set<TrustAnchor> anchors = candidates.stream()
-                .filter(ca -> contains(ca) && mayIssue(ca))
-                .map(ca -> new TrustAnchor(ca, null))
-                .collect(Collectors.toSet());
-        if (anchors.isEmpty() || contains(chain.get(0))) {
-            return chain.subList(0, 1);
+    /** Returns the path from the leaf to a trusted CA that stays valid for longest, or empty if there is none. */
+    Optional<List<X509Certificate>> path(List<X509Certificate> chain) {
+        return path(chain, false);
+    }
+
+    /** Like {@link #path}, but if no trusted CA is reached, returns the best path that the chain itself contains. */
+    List<X509Certificate> pathOrPrefix(List<X509Certificate> chain) {
+        return path(chain).or(() -> path(chain, true)).orElseThrow();
+    }
+
+    private Optional<List<X509Certificate>> path(List<X509Certificate> chain, boolean mayEndAnywhere) {
+        Instant now = Instant.now();
+        Queue<List<X509Certificate>> paths =
+                new PriorityQueue<>(Comparator.<List<X509Certificate>, Instant>comparing(path -> validUntil(path, now))
+                        .reversed()
+                        .thenComparingInt(List::size));
+        paths.add(chain.subList(0, 1));
+        Set<X509Certificate> seen = new HashSet<>(chain.subList(0, 1));
+        while (!paths.isEmpty()) {
+            List<X509Certificate> path = paths.remove();
+            X509Certificate last = path.get(path.size() - 1);
+            if (contains(last)) {
+                return Optional.of(path);
+            }
+            List<X509Certificate> issuers = issuersOf(last, chain, seen);
+            if (mayEndAnywhere && issuers.isEmpty()) {
+                return Optional.of(path);
+            }
+            seen.addAll(issuers);
+            issuers.forEach(
+                    ca -> paths.add(Stream.concat(path.stream(), Stream.of(ca)).toList()));
         }
-        try {
-            X509CertSelector leaf = new X509CertSelector();
-            leaf.setCertificate(chain.get(0));
-            PKIXBuilderParameters parameters = new PKIXBuilderParameters(anchors, leaf);
-            parameters.addCertStore(CertStore.getInstance("Collection", new CollectionCertStoreParameters(candidates)));
-            parameters.setMaxPathLength(candidates.size());
-            // The JDK's revocation check rejects an issuer without a current CRL.
-            parameters.setRevocationEnabled(false);
-            var built = (PKIXCertPathBuilderResult)
-                    CertPathBuilder.getInstance("PKIX").build(parameters);
-            List<X509Certificate> path = new ArrayList<>();
-            built.getCertPath().getCertificates().forEach(each -> path.add((X509Certificate) each));
-            path.add(built.getTrustAnchor().getTrustedCert());
-            return path;
-        } catch (GeneralSecurityException noValidPath) {
-            return chain.subList(0, 1);
-        }
+        return Optional.empty();
     }
 
-    /** PKIX does not check a trust anchor, but the trusted CA file may contain a member's own certificate. */
-    private static boolean mayIssue(X509Certificate anchor) {
-        boolean[] usage = anchor.getKeyUsage();
-        return anchor.getVersion() < 3
-                || (anchor.getBasicConstraints() >= 0 && (usage == null || usage[KEY_CERT_SIGN]));
-    }
-
-    /** Returns whether signatures link the leaf to a trusted CA. Validates nothing else. */
-    boolean reachesTrustedCa(List<X509Certificate> chain) {
-        return all(chain).stream().anyMatch(this::contains);
-    }
-
-    /** Returns the leaf and, at each level up to a trusted CA, the issuer that expires last. Checks only signatures. */
-    List<X509Certificate> latestIssuers(List<X509Certificate> chain) {
-        List<X509Certificate> candidates = reachesTrustedCa(chain) ? withoutUntrustedCas(chain) : chain;
-        Comparator<X509Certificate> byExpiry = Comparator.comparing(
-                ca -> Instant.now().isBefore(ca.getNotBefore().toInstant())
+    /** Ignores the leaf, which all paths share. */
+    private static Instant validUntil(List<X509Certificate> path, Instant now) {
+        return path.stream()
+                .skip(1)
+                .map(ca -> now.isBefore(ca.getNotBefore().toInstant())
                         ? Instant.MIN
-                        : ca.getNotAfter().toInstant());
-        List<X509Certificate> path = new ArrayList<>(chain.subList(0, 1));
-        for (int i = 0; i < path.size() && !contains(path.get(i)); i++) {
-            issuersOf(path.get(i), candidates, path).stream()
-                    .max(byExpiry.thenComparing(this::contains))
-                    .ifPresent(path::add);
-        }
-        return path;
+                        : ca.getNotAfter().toInstant())
+                .min(Comparator.naturalOrder())
+                .orElse(Instant.MAX);
     }
 
     private List<X509Certificate> issuersOf(

@@ -6,15 +6,20 @@ import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
-import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertPath;
+import java.security.cert.CertPathValidator;
 import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertPathValidatorException.BasicReason;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateFactory;
 import java.security.cert.CertificateNotYetValidException;
+import java.security.cert.PKIXParameters;
+import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -36,6 +41,8 @@ final class PeerTrust extends X509ExtendedTrustManager {
      */
     private static final String ANY_KEY_EXCHANGE = "UNKNOWN";
 
+    private static final int KEY_CERT_SIGN = 5;
+
     private final X509ExtendedTrustManager validator;
     private final Issuers issuers;
     private final AllowedPeers allowed;
@@ -43,7 +50,6 @@ final class PeerTrust extends X509ExtendedTrustManager {
     private final CertificateCheck identity;
 
     private interface Validation {
-        /** @param path the leaf alone, or a path that has passed PKIX validation */
         void run(X509Certificate[] path) throws CertificateException;
     }
 
@@ -130,14 +136,29 @@ final class PeerTrust extends X509ExtendedTrustManager {
     /** @param presented the chain that the peer presented, leaf first */
     private void check(X509Certificate[] presented, Validation validation) throws CertificateException {
         List<X509Certificate> chain = issuers.withoutUntrustedCas(List.of(presented));
-        // A trust manager tries no other path if an ordered chain has an expired CA, and reorders only short ones.
-        List<X509Certificate> path = issuers.validPathOrLeaf(chain);
+        // The JDK tries no other path if an ordered chain contains an expired CA, and reorders only short chains.
+        List<X509Certificate> path = issuers.path(chain).orElse(chain.subList(0, 1));
         try {
             validation.run(path.toArray(X509Certificate[]::new));
         } catch (CertificateException e) {
             throw explained(chain, e);
         }
+        X509Certificate anchor = path.get(path.size() - 1);
+        if (path.size() > 1 && !mayIssue(anchor)) {
+            throw new CertificateException("certificate for " + CertificateNames.describe(chain.get(0))
+                    + " was issued by " + CertificateNames.describe(anchor) + ", which is trusted but is not a CA");
+        }
         checkValidated(chain);
+    }
+
+    /**
+     * PKIX does not check a trust anchor, but the trusted CA file may contain a member's own certificate. As in Go, a
+     * version 1 certificate may issue others, because it cannot state whether it is a CA.
+     */
+    private static boolean mayIssue(X509Certificate anchor) {
+        boolean[] usage = anchor.getKeyUsage();
+        return anchor.getVersion() < 3
+                || (anchor.getBasicConstraints() >= 0 && (usage == null || usage[KEY_CERT_SIGN]));
     }
 
     /**
@@ -153,6 +174,15 @@ final class PeerTrust extends X509ExtendedTrustManager {
             if (usage == null || usage[0] || path.length == 1) {
                 jdk.run(path);
                 return;
+            }
+            try {
+                PKIXParameters parameters = new PKIXParameters(Set.of(new TrustAnchor(path[path.length - 1], null)));
+                parameters.setRevocationEnabled(false);
+                CertPath belowAnchor = CertificateFactory.getInstance("X.509")
+                        .generateCertPath(List.of(path).subList(0, path.length - 1));
+                CertPathValidator.getInstance("PKIX").validate(belowAnchor, parameters);
+            } catch (GeneralSecurityException e) {
+                throw new CertificateException(e.getMessage(), e);
             }
             if (!Certificates.allowsAuthentication(leaf, isServer)) {
                 throw new CertificateException(
@@ -193,7 +223,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
      */
     private CertificateException explained(List<X509Certificate> chain, CertificateException failure) {
         String own = "certificate for " + CertificateNames.describe(chain.get(0));
-        List<X509Certificate> path = issuers.latestIssuers(chain);
+        List<X509Certificate> path = issuers.pathOrPrefix(chain);
         if (!issuers.contains(path.get(path.size() - 1))) {
             X500Principal issuer = path.get(path.size() - 1).getIssuerX500Principal();
             boolean isNameTrusted = !issuers.named(issuer).isEmpty();
@@ -209,16 +239,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
                 return new CertificateException(Certificates.validity(each), e);
             }
         }
-        String reason = failure.getMessage();
-        if (failure.getCause() instanceof CertPathBuilderException) {
-            try {
-                // Unlike building a path, validating one names the violated constraint.
-                validator.checkClientTrusted(path.toArray(X509Certificate[]::new), ANY_KEY_EXCHANGE);
-            } catch (CertificateException e) {
-                reason = e.getMessage();
-            }
-        }
-        return new CertificateException(own + " failed validation: " + reason, failure);
+        return new CertificateException(own + " failed validation: " + failure.getMessage(), failure);
     }
 
     @Override

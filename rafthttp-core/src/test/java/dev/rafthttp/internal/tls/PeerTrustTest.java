@@ -10,6 +10,7 @@ import java.math.BigInteger;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
 import java.util.Random;
@@ -101,6 +102,22 @@ class PeerTrustTest {
 
         assertThat(pinning.rejection(pinned, false, false)).isEmpty();
         assertThat(pinning.rejection(issued, false, false)).isPresent();
+    }
+
+    @Test
+    @Timeout(value = 30, threadMode = ThreadMode.SEPARATE_THREAD)
+    void shouldRejectChainWithoutTryingEveryPathWhenCasSignEachOther() {
+        TestCa first = new TestCa("first");
+        TestCa second = new TestCa("second");
+        List<X509Certificate> chain = new ArrayList<>();
+        chain.add(first.issue("peer", "127.0.0.1").certificate());
+        for (int i = 0; i < 9; i++) {
+            chain.addAll(List.of(first.crossSign(second), second.crossSign(first)));
+        }
+        chain.add(ca.reissue(first, Instant.now().minusSeconds(60)));
+
+        assertThat(trust.rejection(chain.toArray(X509Certificate[]::new), false, false))
+                .isPresent();
     }
 
     @Test
