@@ -126,9 +126,11 @@ final class Sending {
                         StreamKind.MSGAPP,
                         subject.ids().member(),
                         subject.ids().peer());
+                // Wait for a link heartbeat, because the headers can arrive before the previous stream is replaced.
+                frames.next();
                 send(subject, messages);
                 for (byte[] message : messages) {
-                    expectEqual(message, nextMessage(frames));
+                    expectEqual(message, nextMessage(subject, frames));
                 }
             }
         }
@@ -147,9 +149,16 @@ final class Sending {
         }
     }
 
-    private static byte[] nextMessage(FrameReader frames) throws IOException {
-        byte[] message = frames.next();
-        return message.length == 0 ? nextMessage(frames) : message;
+    private static byte[] nextMessage(Subject subject, FrameReader frames) throws IOException {
+        long start = System.nanoTime();
+        while (System.nanoTime() - start < subject.limit(TIMEOUT).toNanos()) {
+            byte[] message = frames.next();
+            if (message.length > 0) {
+                return message;
+            }
+        }
+        throw new IOException(
+                "peer received no message within " + subject.limit(TIMEOUT).toSeconds() + " s");
     }
 
     private static byte[] nextArrival(Subject subject) throws IOException, InterruptedException {
