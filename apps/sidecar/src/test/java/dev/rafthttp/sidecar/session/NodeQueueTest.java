@@ -127,7 +127,7 @@ class NodeQueueTest {
     }
 
     @Test
-    void shouldNotDelayMessageWhenAnotherPeerFloodsInbox() {
+    void shouldNotDelayMessageWhenAnotherPeerFloodsQueue() {
         flood.fill(1000);
         other.send(10);
 
@@ -162,7 +162,7 @@ class NodeQueueTest {
     }
 
     @Test
-    void shouldAcceptLargeMessageWhileAnotherPeerFillsInbox() {
+    void shouldAcceptLargeMessageWhileAnotherPeerFillsQueue() {
         flood.fill(1000);
         other.send(2 * BYTES);
 
@@ -252,7 +252,7 @@ class NodeQueueTest {
     }
 
     @Test
-    void shouldServeOtherGroupsWhenOneGroupFloodsInbox() {
+    void shouldServeOtherGroupsWhenOneGroupFloodsQueue() {
         while (putInGroup(1, MessageType.MsgApp, 50_000)) {
             assertThat(budget.usedBytes()).isLessThan(budget.maxBytes());
         }
