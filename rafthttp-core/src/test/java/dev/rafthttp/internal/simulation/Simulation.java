@@ -571,7 +571,11 @@ final class Simulation {
         world.require(
                 compression.nativeBytes() == 0,
                 () -> compression.nativeBytes() + " compressors or decompressors leaked");
-        world.require(!world.hasSteps(), () -> "timer leaked");
+        if (hasSnapshots) {
+            // A lost request to cancel an upload times out after up to twice the stream timeout and its margin.
+            pass(40 * World.SECONDS);
+        }
+        world.require(world.pendingSteps().isEmpty(), () -> "timers leaked: " + world.pendingSteps());
         if (hasSnapshots) {
             snapshots.checkClosed();
             expireFiles();

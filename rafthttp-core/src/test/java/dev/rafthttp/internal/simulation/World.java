@@ -158,9 +158,12 @@ final class World {
         now = end;
     }
 
-    /** Returns whether any steps are pending. */
-    boolean hasSteps() {
-        return steps.stream().anyMatch(step -> !step.canceled);
+    /** Describes each pending step by the class that scheduled it and its due time. */
+    List<String> pendingSteps() {
+        return steps.stream()
+                .filter(step -> !step.canceled)
+                .map(step -> step.task.getClass().getNestHost().getSimpleName() + " at " + step.due / MICROS + " µs")
+                .toList();
     }
 
     /**
