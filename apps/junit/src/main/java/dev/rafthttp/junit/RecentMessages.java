@@ -1,6 +1,7 @@
 package dev.rafthttp.junit;
 
 import dev.rafthttp.admin.json.MessageText;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.time.Duration;
@@ -28,7 +29,7 @@ final class RecentMessages {
     private record TimedMessage(Instant time, Message message) {
         @Override
         public String toString() {
-            return time + "  " + MessageText.line(message, message.getSerializedSize());
+            return MessageText.line(time, RoutedMessage.of(message));
         }
     }
 

@@ -25,7 +25,7 @@ class TapTest extends SidecarPair {
         send(7, 7);
 
         assertThat(sent.readLine())
-                .containsPattern("^20.*Z +a → b +MsgAppResp +term 1 +index 7 +entries 0 +bytes \\d+ ");
+                .containsPattern("^20.*\\.\\d{6}Z +a → b +MsgAppResp +term 1 +index 7 +entries 0 +bytes \\d+ ");
         JsonObject shown = JsonParser.parseString(received.readLine()).getAsJsonObject();
         assertThat(shown.getAsJsonObject("message").get("index").getAsString()).isEqualTo("7");
         assertThat(shown.get("time").getAsString()).startsWith("20");

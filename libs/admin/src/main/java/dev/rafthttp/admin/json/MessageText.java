@@ -2,6 +2,9 @@ package dev.rafthttp.admin.json;
 
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeFormatterBuilder;
 import java.util.List;
 
 /**
@@ -9,6 +12,10 @@ import java.util.List;
  * machine-readable format.
  */
 public final class MessageText {
+    /** Has a fixed width, unlike {@link Instant#toString}. */
+    private static final DateTimeFormatter TIME =
+            new DateTimeFormatterBuilder().appendInstant(6).toFormatter();
+
     private MessageText() {}
 
     /** Returns a suffix such as {@code " in group 7"}, or an empty string if there is no group. */
@@ -25,6 +32,11 @@ public final class MessageText {
      */
     public static String line(Message message, long bytes) {
         return line(RoutedMessage.of(message), bytes);
+    }
+
+    /** Formats a message after the time at which it was seen, in UTC with microseconds. */
+    public static String line(Instant time, RoutedMessage routed) {
+        return TIME.format(time) + "  " + line(routed, routed.message().getSerializedSize());
     }
 
     /** Formats a message between two members. For a group message, appends the group and replica IDs in decimal. */

@@ -20,8 +20,7 @@ enum TapLine {
     TEXT {
         @Override
         Pieces of(Instant time, RoutedMessage routed) {
-            String text =
-                    time + "  " + MessageText.line(routed, routed.message().getSerializedSize()) + "\n";
+            String text = MessageText.line(time, routed) + "\n";
             Queue<ByteBuffer> line = new ArrayDeque<>(List.of(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8))));
             return line::poll;
         }
