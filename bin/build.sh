@@ -40,7 +40,7 @@ build() {
         if [ -e "$built" ]; then
             log_message "the sources have changed; rebuilding…"
         else
-            log_message "building for the first time (this takes about a minute)…"
+            log_message "building $module for the first time (this takes about a minute)…"
         fi
         log=$home/target/build.log
         touch "$home/target/build.started"

@@ -64,7 +64,8 @@ class CheckoutIT {
 
     @Test
     void shouldBuildOnlyOnFirstUseOrWhenSourcesChange() throws IOException {
-        assertThat(rafthttp("sidecar").output()).startsWith("ran sidecar\nrafthttp: building for the first time");
+        assertThat(rafthttp("sidecar").output())
+                .startsWith("ran sidecar\nrafthttp: building apps/dist for the first time");
         assertThat(rafthttp("relay")).isEqualTo(new Result(0, "ran relay\n", ""));
 
         Files.setLastModifiedTime(
