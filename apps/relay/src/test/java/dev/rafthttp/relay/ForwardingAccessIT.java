@@ -23,9 +23,11 @@ import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -176,7 +178,10 @@ class ForwardingAccessIT {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldKeepMemberConnectionsWhenUnauthenticatedClientsExceedTheirLimit(boolean hasUplink) throws IOException {
-        AccessLimits limits = AccessLimits.DEFAULT.withConnections(64).withConnectionsPerMember(8);
+        AccessLimits limits = AccessLimits.DEFAULT
+                .withConnections(64)
+                .withConnectionsPerMember(8)
+                .withHeaderTimeout(Duration.ofMinutes(1));
         URI listener = start(hasUplink, MemberBinding.BY_HOST, TransportSettings.DEFAULT.withAccess(limits));
         List<RawConnection> renewals = new ArrayList<>();
         List<RawConnection> idle = new ArrayList<>();
@@ -190,7 +195,11 @@ class ForwardingAccessIT {
             for (int i = 0; i <= limits.unauthenticatedConnectionsPerAddress(); i++) {
                 idle.add(RawConnection.to(listener));
             }
-            assertThat(idle.get(0).isClosedByPeer()).isTrue();
+            // Jetty registers new connections concurrently, so any of them can count as the oldest.
+            CompletableFuture<?>[] closed = idle.stream()
+                    .map(each -> CompletableFuture.supplyAsync(each::isClosedByPeer, task -> new Thread(task).start()))
+                    .toArray(CompletableFuture<?>[]::new);
+            assertThat(CompletableFuture.anyOf(closed).join()).isEqualTo(true);
 
             post.send("Host: a\nX-Server-From: b\n" + Relays.CLUSTER_HEADERS + "Content-Length: 0\n\n");
             assertThat(post.headers()).as("an empty message").startsWith("HTTP/1.1 400 ");
