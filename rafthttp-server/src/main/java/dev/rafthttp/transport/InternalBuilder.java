@@ -3,7 +3,7 @@ package dev.rafthttp.transport;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.config.TransportHooks;
-import dev.rafthttp.internal.http.ConnectorFactory;
+import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
 
@@ -19,8 +19,8 @@ final class InternalBuilder extends JettyRaftTransport.Builder implements Transp
     }
 
     @Override
-    public void connectors(ConnectorFactory factory) {
-        connectors = factory;
+    public void httpConnections(HttpConnections connections) {
+        httpConnections = connections;
     }
 
     @Override

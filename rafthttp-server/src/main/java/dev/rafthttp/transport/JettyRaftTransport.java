@@ -18,7 +18,7 @@ import dev.rafthttp.internal.config.Timers;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportConfig.TlsContext;
 import dev.rafthttp.internal.config.TransportHooks;
-import dev.rafthttp.internal.http.ConnectorFactory;
+import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.net.PeerUrls;
@@ -169,7 +169,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private AccessLimits access = AccessLimits.DEFAULT;
         private @Nullable Executor executor;
 
-        ConnectorFactory connectors = ConnectorFactory.DEFAULT;
+        HttpConnections httpConnections = HttpConnections.DEFAULT;
 
         private @Nullable ScheduledExecutorService scheduler;
 
@@ -533,7 +533,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             memory.checkPeerLimit(peers.size());
             TransportRuntime runtime = new TransportRuntime(config(), callback, listeners, hooks);
             JettyRaftTransport transport =
-                    new ListeningTransport(runtime, connectors, addresses, Optional.ofNullable(snapshots));
+                    new ListeningTransport(runtime, httpConnections, addresses, Optional.ofNullable(snapshots));
             peers.forEach(transport::addPeer);
             return transport;
         }

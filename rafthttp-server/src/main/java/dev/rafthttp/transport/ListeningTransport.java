@@ -2,7 +2,7 @@ package dev.rafthttp.transport;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.internal.client.PeerManager;
-import dev.rafthttp.internal.http.ConnectorFactory;
+import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.server.RaftHttpServer;
@@ -32,14 +32,14 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
 
     ListeningTransport(
             TransportRuntime runtime,
-            ConnectorFactory connectors,
+            HttpConnections connections,
             List<InetSocketAddress> addresses,
             Optional<StagingDirectory> snapshots) {
-        super(runtime, connectors.clientSelectors());
+        super(runtime);
         this.runtime = runtime;
         uploads = snapshots.map(directory -> new Uploads(runtime.environment(), directory));
         servlets = new RaftServlets(runtime.environment(), peers(), uploads, runtime.tls());
-        server = new RaftHttpServer(runtime, connectors, servlets, addresses);
+        server = new RaftHttpServer(runtime, connections, servlets, addresses);
     }
 
     /**

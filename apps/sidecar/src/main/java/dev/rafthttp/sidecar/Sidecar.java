@@ -8,6 +8,7 @@ import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.admin.http.CannotListenException;
+import dev.rafthttp.admin.http.FieldLimit;
 import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.internal.config.TransportHooks;
@@ -40,6 +41,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.eclipse.jetty.util.component.LifeCycle;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -58,7 +60,7 @@ public final class Sidecar implements Service {
     private static final Duration MIN_FLUSH = Duration.ofSeconds(1);
 
     private final SidecarOptions options;
-    private final ServiceThreads threads = ServiceThreads.named("sidecar");
+    private final QueuedThreadPool threads = ServiceThreads.named("sidecar");
     private final ScheduledExecutorScheduler scheduler = new ScheduledExecutorScheduler("sidecar-timer", true);
     private final MemberNames names;
     private final Directories directories;
@@ -98,13 +100,13 @@ public final class Sidecar implements Service {
                 (task, millis) -> scheduler.schedule(task, millis, TimeUnit.MILLISECONDS));
         SendFailures failures = new SendFailures(System::nanoTime);
         SnapshotEvents progress = new SnapshotEvents(instruments.events(), names, failures);
-        SessionThreads sessionThreads = new SessionThreads(threads.pool(), scheduler);
+        SessionThreads sessionThreads = new SessionThreads(threads, scheduler);
         PeerLimits peerLimits = new PeerLimits();
         int maxMessageBytes = options.transport().maxMessageBytes();
         try {
             StagingDirectory snapshots = new StagingDirectory(new FileSnapshotStore(
                     directories.lock(Directories.SNAPSHOT_DIR, options.snapshotDir()), options.snapshotQuota()));
-            NodeCallback callback = new NodeCallback(events, threads.pool(), this::node);
+            NodeCallback callback = new NodeCallback(events, threads, this::node);
             transport = transportBuilder(snapshots)
                     .listener(instruments.metrics().of(member))
                     .listener(callback)
@@ -165,10 +167,10 @@ public final class Sidecar implements Service {
                 .peerDialect(cluster.dialect())
                 .serverVersion(cluster.version())
                 .groups(true)
-                .executor(threads.pool())
+                .executor(threads)
                 .closeTimeout(options.grace());
         ((TransportInternals.Builder) builder).snapshotDirectory(snapshots);
-        ((TransportInternals.Builder) builder).connectors(threads.loop());
+        ((TransportInternals.Builder) builder).httpConnections(FieldLimit.CONNECTIONS);
         ((TransportInternals.Builder) builder).hooks(new Hooks());
         for (URI url : cluster.self().listen()) {
             UrlHost host = UrlHost.of(url);
@@ -186,7 +188,7 @@ public final class Sidecar implements Service {
     @Override
     public void start() {
         api.bind();
-        LifeCycle.start(threads.pool());
+        LifeCycle.start(threads);
         LifeCycle.start(scheduler);
         try {
             transport.start();
@@ -287,7 +289,7 @@ public final class Sidecar implements Service {
         api.close();
         transport.close();
         LifeCycle.stop(scheduler);
-        LifeCycle.stop(threads.pool());
+        LifeCycle.stop(threads);
         directories.close();
     }
 }

@@ -101,9 +101,12 @@ final class HttpBatches implements BatchSender.Transport {
                 })
                 .onResponseContent((response, content) -> {
                     if (!isAccepted(response)) {
-                        text.add(content);
+                        text.add(response.getRequest(), content);
                     } else if (groups.size() <= Acknowledgement.MAX_DROPPED_GROUPS * Long.BYTES) {
                         groups.writeBytes(BufferUtil.toArray(content));
+                    } else {
+                        response.abort(new PeerUnreachableException(
+                                "acknowledgement lists more than " + Acknowledgement.MAX_DROPPED_GROUPS + " groups"));
                     }
                 }));
         request.send(result -> onComplete(batch, result, text, ByteBuffer.wrap(groups.toByteArray()), outcome));

@@ -91,7 +91,7 @@ final class HttpSnapshots implements SnapshotClient {
                         AnyHostClient.closeAfter(response);
                     }
                 })
-                .onResponseContent((response, content) -> text.add(content));
+                .onResponseContent((response, content) -> text.add(response.getRequest(), content));
         if (uploadRequest instanceof Part part) {
             RequestBodies.Streamed body = new RequestBodies.Streamed(
                     UploadHeaders.PARTIAL_UPLOAD, part.body().length());

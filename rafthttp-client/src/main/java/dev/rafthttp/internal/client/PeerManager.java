@@ -16,7 +16,6 @@ import dev.rafthttp.TlsStatus;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.jetty.SelectorFactory;
 import dev.rafthttp.internal.jetty.Selectors;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.memory.MemoryBudget;
@@ -61,16 +60,10 @@ public class PeerManager implements RaftTransport {
 
     /** @param runtime must be started before this manager, and closed after it */
     public PeerManager(TransportRuntime runtime) {
-        this(runtime, Optional.empty());
-    }
-
-    /** @param selectors the client's selectors, or empty for Jetty's own */
-    protected PeerManager(TransportRuntime runtime, Optional<SelectorFactory> selectors) {
         this.runtime = runtime;
         environment = runtime.environment();
         config = environment.config();
         http = new PeerHttpClient(runtime);
-        selectors.ifPresent(http.jetty()::selectWith);
         snapshotRateLimiter = new SnapshotRateLimiter(config, environment.scheduler());
         peers = new PeerTable(environment, http, snapshotRateLimiter);
         unknownPeerLog = new RateLimitedLogger(PeerManager.class, environment.scheduler()::nanoTime);

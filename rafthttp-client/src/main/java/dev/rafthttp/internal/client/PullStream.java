@@ -195,7 +195,7 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
         StreamReceiver receiver = accepted;
         if (receiver == null) {
             // The peer rejected the stream, or the dial was aborted before the response arrived.
-            errorBody.add(buffer);
+            errorBody.add(request.request(), buffer);
             return true;
         }
         try {

@@ -112,7 +112,7 @@ final class PushStream implements DialedStream, StreamSink {
                     if (acknowledgements != null) {
                         read(acknowledgements, content);
                     } else {
-                        errorBody.add(content);
+                        errorBody.add(response.getRequest(), content);
                     }
                 })
                 .onResponseSuccess(this::responseEnded));

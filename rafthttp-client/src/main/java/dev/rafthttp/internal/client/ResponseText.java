@@ -1,26 +1,32 @@
 package dev.rafthttp.internal.client;
 
+import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.util.LogText;
+import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import org.eclipse.jetty.client.Request;
 
 /** Accumulates the body of an error response. Accessed only by the thread that reads the response. */
 final class ResponseText {
-    /**
-     * The length limit, which is large enough for any error that a member sends. Longer bodies, such as proxy error
-     * pages, are truncated at a chunk boundary.
-     */
-    private static final int MAX_CHARACTERS = 1024;
+    /** The size limit, which is large enough for any error that a member sends. */
+    private static final int MAX_BYTES = 4 << 10;
 
-    private String text = "";
+    private final ByteArrayOutputStream text = new ByteArrayOutputStream(0);
 
-    void add(ByteBuffer content) {
-        if (text.length() < MAX_CHARACTERS) {
-            text += StandardCharsets.UTF_8.decode(content);
+    /** Consumes the content. Aborts the request if the body exceeds the limit, because it might never end. */
+    void add(Request request, ByteBuffer content) {
+        byte[] kept = new byte[Math.min(content.remaining(), MAX_BYTES - text.size())];
+        content.get(kept);
+        text.writeBytes(kept);
+        if (content.hasRemaining()) {
+            content.position(content.limit());
+            request.abort(new PeerUnreachableException("response body exceeds " + LogText.size(MAX_BYTES)));
         }
     }
 
     @Override
     public String toString() {
-        return text;
+        return text.toString(StandardCharsets.UTF_8);
     }
 }

@@ -200,4 +200,19 @@ class ForeignServerTest extends DialFixture {
 
         awaitDials(dialect, 3);
     }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldAbandonErrorPageThatNeverEnds(Dialect dialect) {
+        String page = "HTTP/1.1 404 Not Found\r\nTransfer-Encoding: chunked\r\n\r\n" + "4\r\npage\r\n".repeat(2000);
+        STREAMS.forEach(request -> peer.on(request, (headers, in, out) -> {
+            out.write(ReceivedHeaders.ascii(page));
+            in.transferTo(OutputStream.nullOutputStream());
+        }));
+
+        start(fastRedialConfig(dialect).dialTimeout(NEVER), peer.url());
+
+        awaitDials(dialect, 3);
+        assertThat(log.texts()).anySatisfy(line -> assertThat(line).contains("responded with 404 \"pagepage"));
+    }
 }

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.util;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.ArrayList;
@@ -32,5 +33,10 @@ class EventLoopThreadTest {
 
         assertThat(order).containsExactly("write");
         assertThat(EventLoopThread.isCurrent()).isFalse();
+    }
+
+    @Test
+    void shouldRejectDeferredTaskOutsideTurn() {
+        assertThatIllegalStateException().isThrownBy(() -> EventLoopThread.defer(() -> {}));
     }
 }

@@ -283,7 +283,7 @@ public final class ConnectionLimiter implements Connection.Listener {
         }
     }
 
-    private static EndPoint outermost(EndPoint endPoint) {
+    static EndPoint outermost(EndPoint endPoint) {
         EndPoint outer = endPoint;
         while (outer instanceof EndPoint.Wrapper wrapper) {
             outer = wrapper.unwrap();
@@ -291,7 +291,7 @@ public final class ConnectionLimiter implements Connection.Listener {
         return outer;
     }
 
-    private static String addressOf(SocketAddress remote) {
+    static String addressOf(SocketAddress remote) {
         return remote instanceof InetSocketAddress inet && inet.getAddress() != null
                 ? inet.getAddress().getHostAddress()
                 : String.valueOf(remote);
@@ -368,6 +368,9 @@ public final class ConnectionLimiter implements Connection.Listener {
             register(tracked);
             OWNED_BYTES.addAndGet(limits.heapBytes());
             byOwner.computeIfAbsent(owner, any -> new LinkedHashSet<>()).add(tracked);
+        }
+        if (outermost(endPoint) instanceof AcceptedEndPoint accepted) {
+            accepted.authenticated();
         }
         unused.ifPresent(each -> close(each, Reason.TOO_MANY_OF_MEMBER));
         return true;

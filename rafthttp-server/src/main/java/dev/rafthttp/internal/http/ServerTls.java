@@ -4,11 +4,16 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.ReloadingTls;
 import dev.rafthttp.internal.tls.TlsReloader;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
+import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.QuietException;
+import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.server.AbstractConnector;
 import org.eclipse.jetty.server.ConnectionMetaData;
+import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -57,7 +62,21 @@ public final class ServerTls {
      * @param connector a connector that has not started
      */
     public void addTo(AbstractConnector connector) {
-        SslConnectionFactory factory = new SslConnectionFactory(tls, connector.getDefaultProtocol());
+        SslConnectionFactory factory = new SslConnectionFactory(tls, connector.getDefaultProtocol()) {
+            /** Jetty processes buffered records on this executor, which must therefore be the connection's own. */
+            @Override
+            protected SslConnection newSslConnection(Connector owner, EndPoint endPoint, SSLEngine engine) {
+                Executor executor = AcceptedEndPoint.executorOf(endPoint, owner.getExecutor());
+                return new SslConnection(
+                        owner.getByteBufferPool(),
+                        executor,
+                        tls,
+                        endPoint,
+                        engine,
+                        isDirectBuffersForEncryption(),
+                        isDirectBuffersForDecryption());
+            }
+        };
         // Do not add Jetty's SecureRequestCustomizer. It would check the Host header against the server certificate,
         // which clients already verify.
         factory.setEnsureSecureRequestCustomizer(false);

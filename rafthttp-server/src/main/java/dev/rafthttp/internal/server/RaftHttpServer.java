@@ -1,7 +1,8 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.http.ConnectorFactory;
+import dev.rafthttp.internal.http.HttpConnections;
+import dev.rafthttp.internal.http.UnauthenticatedExecutor;
 import dev.rafthttp.internal.jetty.Selectors;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.jetty.TransportRuntime;
@@ -68,7 +69,7 @@ public final class RaftHttpServer implements AutoCloseable {
      */
     public RaftHttpServer(
             TransportRuntime runtime,
-            ConnectorFactory factory,
+            HttpConnections connections,
             RaftServlets servlets,
             List<InetSocketAddress> addresses) {
         this.runtime = runtime;
@@ -76,12 +77,21 @@ public final class RaftHttpServer implements AutoCloseable {
         this.servlets = servlets;
         this.clock = runtime.environment().scheduler();
         this.addresses = List.copyOf(addresses);
+        UnauthenticatedExecutor unauthenticated =
+                new UnauthenticatedExecutor(runtime.environment().executor());
         this.connectors = config.tlsContext()
                 .filter(context -> !config.isListenerPlain())
                 .map(context -> new PeerConnectors(
-                        factory, http(), idleTimeout(config), config.access(), context, clock::nanoTime))
+                        connections,
+                        unauthenticated,
+                        http(),
+                        idleTimeout(config),
+                        config.access(),
+                        context,
+                        clock::nanoTime))
                 .orElseGet(() -> new PeerConnectors(
-                        factory,
+                        connections,
+                        unauthenticated,
                         http(),
                         idleTimeout(config),
                         config.access(),

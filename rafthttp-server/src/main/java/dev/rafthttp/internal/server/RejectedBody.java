@@ -1,11 +1,13 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.internal.http.AcceptedEndPoint;
 import dev.rafthttp.internal.http.LingeringClose;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.util.Scheduler;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.eclipse.jetty.io.Content;
@@ -30,7 +32,8 @@ final class RejectedBody {
     /** Rejects a post and then discards its unread body. */
     void rejectPost(HttpServletRequest request, RejectedException rejection) {
         Content.Source body = Exchanges.body(request);
-        respond(request, rejection, drain -> new ContentReader(body, environment.executor(), drain).start());
+        Executor executor = executorOf(request);
+        respond(request, rejection, drain -> new ContentReader(body, executor, drain).start());
     }
 
     /**
@@ -39,10 +42,13 @@ final class RejectedBody {
      */
     void rejectStream(HttpServletRequest request, RejectedException rejection) {
         Content.Source body = Exchanges.body(request);
-        respond(
-                request,
-                rejection,
-                drain -> drain.readThrottled(body, environment.executor(), environment.scheduler()::schedule));
+        Executor executor = executorOf(request);
+        respond(request, rejection, drain -> drain.readThrottled(body, executor, environment.scheduler()::schedule));
+    }
+
+    private Executor executorOf(HttpServletRequest request) {
+        return AcceptedEndPoint.executorOf(
+                Exchanges.metaData(request).getConnection().getEndPoint(), environment.executor());
     }
 
     private void respond(HttpServletRequest request, RejectedException rejection, Consumer<LingeringClose> read) {

@@ -7,6 +7,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.http.ConnectionWatch;
+import dev.rafthttp.internal.http.UnauthenticatedExecutor;
 import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
@@ -107,6 +108,8 @@ final class SnapshotServlet extends HttpServlet {
         if (noSlot.isPresent()) {
             throw new RejectedException(RejectionReason.SNAPSHOTS_TOO_MANY, noSlot.get());
         }
+        // Reading blocks. From here on, the slots limit the threads, also for requests that name no sender.
+        UnauthenticatedExecutor.releaseCurrentThread();
         Quota.Charge charge = guard.charge(sender);
         // Hold the slot until the message is delivered, because a request that is waiting for Raft still holds its
         // input buffer.

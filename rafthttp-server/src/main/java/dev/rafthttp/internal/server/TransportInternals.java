@@ -11,7 +11,7 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.http.ConnectorFactory;
+import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
@@ -34,8 +34,8 @@ public interface TransportInternals extends RaftTransport {
         /** Replaces default behaviors of the transport. */
         void hooks(TransportHooks hooks);
 
-        /** Replaces Jetty's connectors, for example to share a selector with other ports. */
-        void connectors(ConnectorFactory factory);
+        /** Replaces Jetty's HTTP connections with an implementation that has stricter limits. */
+        void httpConnections(HttpConnections connections);
 
         /** Replaces the snapshot receiver with a directory that the application also uses. */
         void snapshotDirectory(StagingDirectory directory);

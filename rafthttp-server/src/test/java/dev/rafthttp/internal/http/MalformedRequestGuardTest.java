@@ -15,7 +15,7 @@ import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.ArrayByteBufferPool;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.server.HttpConfiguration;
-import org.eclipse.jetty.server.NetworkConnector;
+import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.util.thread.ExecutionStrategy;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
@@ -32,7 +32,7 @@ class MalformedRequestGuardTest {
     private final PausingPool responders = new PausingPool();
     private final Server server = new Server(responders, null, buffers);
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
-    private NetworkConnector connector;
+    private FairConnector connector;
 
     /** Pauses the submitting thread to simulate preemption. */
     private static final class PausingPool extends QueuedThreadPool {
@@ -64,8 +64,12 @@ class MalformedRequestGuardTest {
             }
             return request;
         });
-        connector =
-                ConnectorFactory.DEFAULT.bind(server, http, new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        connector = new FairConnector(
+                server,
+                server.getThreadPool(),
+                new UnauthenticatedExecutor(server.getThreadPool()),
+                new HttpConnectionFactory(http));
+        connector.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         connector.addEventListener(new Connection.Listener() {
             @Override
             public void onClosed(Connection connection) {

@@ -11,7 +11,7 @@ import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportHooks;
-import dev.rafthttp.internal.http.ConnectorFactory;
+import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.testkit.FreeUrls;
@@ -54,7 +54,7 @@ class RaftHttpServerTest {
     }
 
     private RaftHttpServer server(InetSocketAddress... addresses) {
-        return new RaftHttpServer(runtime, ConnectorFactory.DEFAULT, member.servlets(), List.of(addresses));
+        return new RaftHttpServer(runtime, HttpConnections.DEFAULT, member.servlets(), List.of(addresses));
     }
 
     private static InetSocketAddress free() {

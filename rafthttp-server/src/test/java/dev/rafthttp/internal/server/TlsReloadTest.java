@@ -12,7 +12,7 @@ import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportHooks;
-import dev.rafthttp.internal.http.ConnectorFactory;
+import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.tls.TlsMaterial;
@@ -60,7 +60,7 @@ class TlsReloadTest {
                 TestConfig.of(new MemberId(1), new ClusterId(0xcafe)).tls(files));
         runtime = new TransportRuntime(config, new RecordingCallback(), List.of(), TransportHooks.NONE);
         server = new RaftHttpServer(
-                runtime, ConnectorFactory.DEFAULT, member.servlets(), List.of(new InetSocketAddress("127.0.0.1", 0)));
+                runtime, HttpConnections.DEFAULT, member.servlets(), List.of(new InetSocketAddress("127.0.0.1", 0)));
         runtime.start();
         server.bind();
         server.start();

@@ -1,8 +1,9 @@
 package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.AccessLimits;
-import dev.rafthttp.admin.eventloop.EventLoop;
 import dev.rafthttp.admin.http.CannotListenException;
+import dev.rafthttp.admin.http.FieldLimit;
+import dev.rafthttp.internal.jetty.Selectors;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.server.PlainErrors;
@@ -44,7 +45,6 @@ final class Frontend implements AutoCloseable {
     private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(5);
 
     private final Server jetty;
-    private final EventLoop loop;
     private final GracefulHandler requests;
     private final Duration grace;
     private final PeerConnectors peers;
@@ -58,14 +58,7 @@ final class Frontend implements AutoCloseable {
      * @param tls the TLS configuration for all URLs, if any
      * @param access the connection limits for members and unauthenticated clients
      */
-    Frontend(
-            RelayThreads threads,
-            EventLoop loop,
-            MemberGuard guard,
-            Duration grace,
-            Optional<TlsReloader> tls,
-            AccessLimits access) {
-        this.loop = loop;
+    Frontend(RelayThreads threads, MemberGuard guard, Duration grace, Optional<TlsReloader> tls, AccessLimits access) {
         jetty = new Server(threads.pool(), threads.newJettyScheduler(), SharedBufferPool.INSTANCE);
         // Disable Jetty's graceful stop, which would also wait for idle connections. close() waits for in-flight
         // requests instead.
@@ -74,7 +67,14 @@ final class Frontend implements AutoCloseable {
         this.guard = guard;
         this.grace = grace;
         jetty.setErrorHandler(new PlainErrors());
-        peers = new PeerConnectors(loop, http(), KEEP_ALIVE_TIMEOUT, access, tls, System::nanoTime);
+        peers = new PeerConnectors(
+                FieldLimit.CONNECTIONS,
+                threads.unauthenticated(),
+                http(),
+                KEEP_ALIVE_TIMEOUT,
+                access,
+                tls,
+                System::nanoTime);
         jetty.setHandler(peers.before(requests));
         guard.onVerified(peers::admitCertified);
     }
@@ -142,7 +142,7 @@ final class Frontend implements AutoCloseable {
 
     /** Returns the selector threads by name. Does not lock. */
     Map<String, Executor> selectors() {
-        return jetty.getConnectors().length > 0 && jetty.isStarted() ? Map.of("frontend loop", loop) : Map.of();
+        return Selectors.of("frontend", jetty);
     }
 
     Map<String, Long> refusedConnections() {

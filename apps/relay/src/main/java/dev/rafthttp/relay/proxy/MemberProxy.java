@@ -11,7 +11,6 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.config.TransportSettings;
-import dev.rafthttp.admin.eventloop.EventLoop;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.common.Incarnation;
@@ -97,8 +96,6 @@ public final class MemberProxy implements AutoCloseable {
         ((TransportInternals.Builder) builder).hooks(hooks);
         builder.listener(hooks);
         ((TransportInternals.Builder) builder).snapshotDirectory(snapshots);
-        EventLoop loop = new EventLoop(threads.pool());
-        ((TransportInternals.Builder) builder).connectors(loop);
         traffic.streamsOf(member.id()).forEach(builder::listener);
         this.transport = builder.listener(events.snapshotsOf(member.id())).build(messages);
         this.internals = TransportInternals.of(transport);
@@ -125,7 +122,6 @@ public final class MemberProxy implements AutoCloseable {
         guard.setHandler(wrapper.apply(watched));
         this.frontend = new Frontend(
                 threads,
-                loop,
                 guard,
                 grace,
                 internals.runtime().tls().filter(files -> !topology.areListenersPlain()),

@@ -1,10 +1,11 @@
 package dev.rafthttp.relay.threads;
 
-import dev.rafthttp.admin.eventloop.EventLoop;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ForwardProxy;
 import dev.rafthttp.internal.client.connector.PeerAddresses;
+import dev.rafthttp.internal.http.UnauthenticatedExecutor;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
+import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.SystemScheduler;
 import java.net.URI;
 import java.time.Duration;
@@ -20,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread pool and timer shared by all member proxies. Each member adds only three selector threads. Must be started
- * before the proxies and closed after them, by the same thread.
+ * The thread pool and timer shared by all member proxies. Each member adds only three selectors and an acceptor. Must be
+ * started before the proxies and closed after them, by the same thread.
  */
 public final class RelayThreads implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RelayThreads.class);
@@ -38,7 +39,11 @@ public final class RelayThreads implements AutoCloseable {
      */
     private static final int IDLE_MILLIS = 5_000;
 
+    /** An HTTP client's selector and two workers. Unauthenticated clients decide how many requests it forwards. */
+    private static final int CLIENT_THREADS = 3;
+
     private final QueuedThreadPool pool = new QueuedThreadPool(MAX_THREADS, 1, IDLE_MILLIS);
+    private final UnauthenticatedExecutor unauthenticated = new UnauthenticatedExecutor(pool);
     private final SystemScheduler timer = new SystemScheduler("relay-scheduler");
 
     public RelayThreads() {
@@ -50,6 +55,11 @@ public final class RelayThreads implements AutoCloseable {
     /** Returns the shared pool. Callers must not start or stop it. */
     public ThreadPool pool() {
         return pool;
+    }
+
+    /** Returns the share of the pool for the unauthenticated connections of all frontends. */
+    public UnauthenticatedExecutor unauthenticated() {
+        return unauthenticated;
     }
 
     /** Returns the shared timer. Callers must not block it or shut it down. */
@@ -75,8 +85,7 @@ public final class RelayThreads implements AutoCloseable {
         connections.getClientConnector().setByteBufferPool(SharedBufferPool.INSTANCE);
         AnyHostClient http = new AnyHostClient(connections);
         Scheduler scheduler = newJettyScheduler();
-        http.setExecutor(pool);
-        http.selectWith(EventLoop.CLIENT_SELECTORS);
+        http.setExecutor(new LimitedExecutor(pool, CLIENT_THREADS));
         http.setScheduler(scheduler);
         http.resolveWith(new PeerAddresses(pool, scheduler, connectTimeout));
         http.setConnectTimeout(connectTimeout.toMillis());

@@ -119,7 +119,7 @@ class MemberProxiesTest {
 
             await().untilAsserted(() -> assertThat(ran)
                     .isEqualTo(proxies.threads().keySet())
-                    .contains("thread pool", "timer", "frontend loop (proxy for member a)"));
+                    .contains("thread pool", "timer", "frontend selector 0 (proxy for member a)"));
         }
     }
 }

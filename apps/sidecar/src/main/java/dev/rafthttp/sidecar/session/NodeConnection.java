@@ -1,9 +1,9 @@
 package dev.rafthttp.sidecar.session;
 
-import dev.rafthttp.admin.eventloop.EventLoop;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.util.EventLoopThread;
 import dev.rafthttp.session.FromNode;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.session.ToNode;
@@ -37,12 +37,12 @@ import org.slf4j.LoggerFactory;
  * An upgraded connection from the node. Passes the frames that it reads to an {@link Exchange}, and writes the frames
  * that the exchange supplies. It never stops reading.
  *
- * <p>Thread-safe. One thread reads and one thread writes at a time. Small frames are handled on the event loop, and
+ * <p>Thread-safe. One thread reads and one thread writes at a time. Small frames are handled on a selector thread, and
  * all other work on the exchange's executor.
  */
 final class NodeConnection extends AbstractConnection implements Connection.UpgradeTo {
-    /** The most bytes that the event loop parses or encodes in one step. */
-    static final int MAX_LOOP_BYTES = 128 << 10;
+    /** The most bytes that a selector thread parses or encodes in one step. */
+    static final int MAX_SELECTOR_BYTES = 128 << 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeConnection.class);
 
@@ -70,7 +70,7 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
 
     /** What a connection carries. No method may block unless {@link #blocks} says so. */
     interface Exchange extends FromNodeDecoder.Sink {
-        /** Returns the executor for work that must not run on the event loop. */
+        /** Returns the executor for work that must not run on a selector thread. */
         Executor executor();
 
         /** Returns whether handling a frame may block. */
@@ -108,7 +108,7 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
     interface Output {
         void encode(FrameBuffer out);
 
-        /** Returns whether encoding blocks or takes too long for the event loop. */
+        /** Returns whether encoding blocks or takes too long for a selector thread. */
         default boolean isSlow() {
             return false;
         }
@@ -159,7 +159,7 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
         return closed;
     }
 
-    /** Makes the writer poll the exchange. On the event loop, the write follows the reads of all ready connections. */
+    /** Makes the writer poll the exchange. On a selector thread, the write follows the reads of the current turn. */
     void signal() {
         writer.signal();
     }
@@ -223,9 +223,9 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
 
     /** Reads what is available, and returns the action that continues. That action may start another reading thread. */
     private Runnable read(ByteBuffer buffer) throws IOException {
-        int budget = MAX_LOOP_BYTES;
+        int budget = MAX_SELECTOR_BYTES;
         while (true) {
-            if (EventLoop.isCurrent() && decoder.bufferedBytes() > MAX_LOOP_BYTES) {
+            if (EventLoopThread.isCurrent() && decoder.bufferedBytes() > MAX_SELECTOR_BYTES) {
                 return () -> exchange.executor().execute(this::onFillable);
             }
             if (early != null) {
@@ -243,8 +243,8 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
             if (count == 0 && exchange.shouldPause()) {
                 return () -> scheduler.schedule(() -> getEndPoint().fillInterested(readable), PAUSE);
             }
-            // Yield to the event loop, which also writes what was read and serves the peers.
-            if (count == 0 || (EventLoop.isCurrent() && (budget -= count) <= 0)) {
+            // End the turn, which writes what was read to the peers.
+            if (count == 0 || (EventLoopThread.isCurrent() && (budget -= count) <= 0)) {
                 return () -> getEndPoint().fillInterested(readable);
             }
         }
@@ -295,8 +295,8 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
 
         void signal() {
             if (!signaled.get() && signaled.compareAndSet(false, true)) {
-                if (EventLoop.isCurrent()) {
-                    EventLoop.defer(wakeUp);
+                if (EventLoopThread.isCurrent()) {
+                    EventLoopThread.defer(wakeUp);
                 } else {
                     try {
                         getExecutor().execute(wakeUp);

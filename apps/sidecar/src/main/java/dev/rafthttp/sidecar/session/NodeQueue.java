@@ -89,7 +89,7 @@ final class NodeQueue {
 
             @Override
             public boolean isSlow() {
-                return dequeued.size() > NodeConnection.MAX_LOOP_BYTES;
+                return dequeued.size() > NodeConnection.MAX_SELECTOR_BYTES;
             }
 
             @Override

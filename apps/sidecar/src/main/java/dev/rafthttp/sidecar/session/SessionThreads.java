@@ -5,7 +5,7 @@ import java.util.concurrent.Executor;
 import org.eclipse.jetty.util.thread.Scheduler;
 
 /**
- * The threads that serve the node's connections, besides the event loop.
+ * The threads that serve the node's connections, besides the selector.
  *
  * @param pool handles the session's large frames
  * @param disk reads and writes snapshot data. It is a limited share of the pool, so that a slow disk delays only

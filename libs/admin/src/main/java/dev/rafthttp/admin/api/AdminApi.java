@@ -14,7 +14,6 @@ import dev.rafthttp.admin.http.Health;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.ReaderLimit;
 import dev.rafthttp.admin.http.RejectionLog;
-import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.http.SnapshotRateApi;
 import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.admin.metrics.MetricsApi;
@@ -34,6 +33,7 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Invocable.InvocationType;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
 /** The HTTP API of a sidecar or relay. Must be started once and closed by the same thread. */
 public final class AdminApi implements AutoCloseable {
@@ -97,7 +97,7 @@ public final class AdminApi implements AutoCloseable {
             Subject subject,
             ServerVersion version,
             Handler endpoints,
-            ServiceThreads threads) {
+            QueuedThreadPool threads) {
         this.instruments = instruments;
         this.subject = subject;
         events = new EventsApi(instruments.events());

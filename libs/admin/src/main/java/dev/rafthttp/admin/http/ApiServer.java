@@ -4,11 +4,10 @@ import dev.rafthttp.TlsStatus;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.SidecarAddress;
 import dev.rafthttp.admin.config.TokenFile;
-import dev.rafthttp.admin.eventloop.EventLoopConnector;
-import dev.rafthttp.admin.eventloop.FieldLimit;
 import dev.rafthttp.internal.http.ConnectionLimiter;
 import dev.rafthttp.internal.http.ConnectionLimiter.Limits;
 import dev.rafthttp.internal.http.ServerTls;
+import dev.rafthttp.internal.http.UnauthenticatedExecutor;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.tls.TlsReloader;
@@ -26,20 +25,17 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.UnaryOperator;
-import org.eclipse.jetty.http.HttpHeader;
-import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
-import org.eclipse.jetty.server.Request;
-import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.handler.GracefulHandler;
-import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.HostPort;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -79,7 +75,7 @@ public final class ApiServer implements AutoCloseable {
     private final Duration closeTimeout;
     private final Server jetty;
     private final GracefulHandler requests;
-    private final EventLoopConnector connector;
+    private final ApiConnector connector;
     private final Optional<UnixSocketFile> socketFile;
     private final Optional<PeerTls> tls;
     private @Nullable SystemScheduler tlsPolls;
@@ -109,7 +105,7 @@ public final class ApiServer implements AutoCloseable {
             Optional<PeerTls> tls,
             Handler api,
             int connections,
-            ServiceThreads threads) {
+            QueuedThreadPool threads) {
         this(
                 listen,
                 api,
@@ -130,22 +126,6 @@ public final class ApiServer implements AutoCloseable {
             return WebGuard.atSocket(api);
         }
         return token.isPresent() ? WebGuard.anywhere(listen, api) : WebGuard.onLoopback(listen, api);
-    }
-
-    /** Marks a connection as authenticated once one of its requests has passed the guards. All share one limit. */
-    private static Handler admitting(int connections, Handler api) {
-        return new Handler.Wrapper(api) {
-            @Override
-            public boolean handle(Request request, Response response, Callback callback) throws Exception {
-                if (TokenGuard.isPublic(request) || ConnectionLimiter.admit(this, request.getConnectionMetaData())) {
-                    return super.handle(request, response, callback);
-                }
-                response.getHeaders().put(HttpHeader.CONNECTION, "close");
-                String error = "too many API connections (limit " + connections + ")";
-                Rejections.reject(request, response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, error);
-                return true;
-            }
-        };
     }
 
     private static boolean isUnix(URI listen) {
@@ -171,16 +151,17 @@ public final class ApiServer implements AutoCloseable {
             Duration closeTimeout,
             Optional<PeerTls> tls,
             int connections,
-            ServiceThreads threads) {
+            QueuedThreadPool threads) {
         this.listen = listen;
         this.closeTimeout = closeTimeout;
-        jetty = new Server(threads.pool(), null, SharedBufferPool.INSTANCE);
+        jetty = new Server(threads, null, SharedBufferPool.INSTANCE);
         jetty.setErrorHandler(new JsonErrors());
         int unauthenticated = Math.max(1, connections / 2);
         ConnectionLimiter limiter = new ConnectionLimiter(
                 new Limits(Integer.MAX_VALUE, unauthenticated, unauthenticated, connections, HEADER_TIMEOUT, 0),
                 System::nanoTime);
-        requests = new GracefulHandler(guards.apply(admitting(connections, api)));
+        Executor requestThreads = new LimitedExecutor(threads, REQUEST_THREADS);
+        requests = new GracefulHandler(guards.apply(new ApiAdmission(connections, requestThreads, api)));
         RejectionLog.addTo(jetty);
         jetty.setHandler(limiter.before(requests));
         HttpConfiguration http = new HttpConfiguration();
@@ -194,9 +175,8 @@ public final class ApiServer implements AutoCloseable {
             http.setServerAuthority(new HostPort("localhost"));
         }
         socketFile = isUnix(listen) ? Optional.of(new UnixSocketFile(Path.of(listen.getPath()))) : Optional.empty();
-        connector = new EventLoopConnector(
-                jetty, threads.loop(), new LimitedExecutor(threads.pool(), REQUEST_THREADS), http1);
-        connector.setSendBufferBytes(SEND_BUFFER_BYTES);
+        connector = new ApiConnector(jetty, requestThreads, new UnauthenticatedExecutor(threads), http1);
+        connector.setAcceptedSendBufferSize(SEND_BUFFER_BYTES);
         jetty.addConnector(connector);
         limiter.addTo(connector);
         this.tls = tls;

@@ -1,6 +1,7 @@
 package dev.rafthttp.admin.http;
 
 import com.google.gson.JsonObject;
+import dev.rafthttp.internal.http.AcceptedEndPoint;
 import dev.rafthttp.internal.http.LingeringClose;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -71,7 +72,7 @@ public final class Rejections {
         new LingeringClose(connection, Callback.from(timeout::cancel, exchange))
                 .readThrottled(
                         request,
-                        components.getExecutor(),
+                        AcceptedEndPoint.executorOf(connection, components.getExecutor()),
                         (task, nanos) -> scheduler.schedule(task, nanos, TimeUnit.NANOSECONDS));
     }
 }

@@ -1,20 +1,19 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.admin.eventloop.EventLoop;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
 /**
- * The threads of an {@link ApiServer}, which a sidecar shares with its transport. The server manages the pool's
- * lifecycle unless the pool is already running.
+ * Creates the thread pool of an {@link ApiServer}, which a sidecar shares with its transport. The server manages the
+ * pool's lifecycle unless the pool is already running.
  */
-public record ServiceThreads(QueuedThreadPool pool, EventLoop loop) {
+public final class ServiceThreads {
     /**
      * Maximum pool size. The pool is sized for snapshot transfers, which block on disk I/O. Ordinary messages do not
      * occupy pool threads.
      */
     private static final int MAX_THREADS = 200;
 
-    /** Minimum pool size: one thread each for the event loop, the HTTP client's selector and a worker. */
+    /** Minimum pool size: one thread each for the API's acceptor, its selector and a worker. */
     private static final int MIN_THREADS = 3;
 
     /**
@@ -23,13 +22,15 @@ public record ServiceThreads(QueuedThreadPool pool, EventLoop loop) {
      */
     private static final int IDLE_MILLIS = 5_000;
 
+    private ServiceThreads() {}
+
     /** Creates a pool of daemon threads with the given name prefix. */
-    public static ServiceThreads named(String name) {
+    public static QueuedThreadPool named(String name) {
         QueuedThreadPool pool = new QueuedThreadPool(MAX_THREADS, MIN_THREADS, IDLE_MILLIS);
         pool.setName(name);
         pool.setDaemon(true);
         pool.setMaxEvictCount(MAX_THREADS);
         pool.setReservedThreads(0);
-        return new ServiceThreads(pool, new EventLoop(pool));
+        return pool;
     }
 }

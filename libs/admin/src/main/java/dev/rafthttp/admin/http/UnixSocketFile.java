@@ -1,6 +1,5 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.admin.eventloop.EventLoopConnector;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.UnixDomainSocketAddress;
@@ -46,7 +45,7 @@ final class UnixSocketFile {
     }
 
     /** Binds the connector to a new socket and moves the socket into place. */
-    void bind(EventLoopConnector connector) throws IOException {
+    void bind(ApiConnector connector) throws IOException {
         checkPathAvailable();
         Path directory = createPrivateDirectory();
         Path temporary = directory.resolve(TEMPORARY_NAME);

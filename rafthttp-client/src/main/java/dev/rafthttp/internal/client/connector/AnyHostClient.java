@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.client.connector;
 
-import dev.rafthttp.internal.jetty.SelectorFactory;
 import dev.rafthttp.internal.net.UrlHost;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -13,7 +12,6 @@ import org.eclipse.jetty.client.HttpClientTransport;
 import org.eclipse.jetty.client.Origin;
 import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.Response;
-import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
 import org.eclipse.jetty.http.HttpCookieStore;
 import org.eclipse.jetty.util.Promise;
 import org.eclipse.jetty.util.SocketAddressResolver;
@@ -56,12 +54,6 @@ public class AnyHostClient extends HttpClient {
                             promise.succeeded(PeerConnector.race(order.sort(found), context));
                         },
                         promise::failed)));
-    }
-
-    /** Replaces Jetty's selector before the start. The transport must have been created by {@link ClientTls}. */
-    public void selectWith(SelectorFactory selectors) {
-        HttpClientTransportOverHTTP transport = (HttpClientTransportOverHTTP) getHttpClientTransport();
-        ((PeerConnector) transport.getClientConnector()).selectWith(selectors);
     }
 
     /** Sets the listener that receives the host's addresses before each new connection. It must not block. */

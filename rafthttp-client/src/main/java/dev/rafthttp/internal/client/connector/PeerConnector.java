@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.client.connector;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.jetty.SelectorFactory;
+import dev.rafthttp.internal.jetty.TurnLimitedEndPoint;
 import dev.rafthttp.internal.util.SelfConnection;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import javax.net.ssl.SSLException;
 import org.eclipse.jetty.client.Destination;
@@ -39,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  * queued for a stopped selector and remain open until garbage collected.
  *
  * <p>It also connects to a host with several addresses in a {@link ConnectRace}. Jetty would try them one at a time.
+ *
+ * <p>Each socket is a {@link TurnLimitedEndPoint}, so that no response can starve the connections to other servers.
  */
 final class PeerConnector extends ClientConnector {
     private static final String ADDRESSES_KEY = PeerConnector.class.getName() + ".addresses";
@@ -50,16 +51,11 @@ final class PeerConnector extends ClientConnector {
 
     private final BiConsumer<MemberId, X509Certificate> certificateListener;
     private volatile boolean stopped;
-    private volatile @Nullable SelectorFactory selectors;
 
     /** @param certificateListener receives the member's certificate after each handshake */
     PeerConnector(BiConsumer<MemberId, X509Certificate> certificateListener) {
 
         this.certificateListener = certificateListener;
-    }
-
-    void selectWith(SelectorFactory factory) {
-        selectors = factory;
     }
 
     private record Addresses(List<InetSocketAddress> all) {}
@@ -224,22 +220,11 @@ final class PeerConnector extends ClientConnector {
 
     @Override
     protected SelectorManager newSelectorManager() {
-
-        SelectorFactory custom = selectors;
-        Executor threads = custom == null ? getExecutor() : custom.executor(getExecutor());
-        return new ClientSelectorManager(threads, getScheduler(), getSelectors()) {
-
-            @Override
-            protected ManagedSelector newSelector(int id) {
-                return custom == null ? super.newSelector(id) : custom.newSelector(this, id);
-            }
-
+        return new ClientSelectorManager(getExecutor(), getScheduler(), getSelectors()) {
             @Override
             protected EndPoint newEndPoint(SelectableChannel channel, ManagedSelector selector, SelectionKey key) {
-                if (custom == null) {
-                    return super.newEndPoint(channel, selector, key);
-                }
-                EndPoint endPoint = custom.newEndPoint(this, (SocketChannel) channel, selector, key);
+                EndPoint endPoint = new TurnLimitedEndPoint(
+                        (SocketChannel) channel, selector, key, this.getScheduler(), this.getExecutor());
                 endPoint.setIdleTimeout(getIdleTimeout().toMillis());
                 return endPoint;
             }

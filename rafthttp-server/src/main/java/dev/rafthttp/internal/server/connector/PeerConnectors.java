@@ -4,8 +4,10 @@ import dev.rafthttp.AccessLimits;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.http.ConnectionLimiter;
 import dev.rafthttp.internal.http.ConnectionLimiter.Limits;
-import dev.rafthttp.internal.http.ConnectorFactory;
+import dev.rafthttp.internal.http.FairConnector;
+import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.http.ServerTls;
+import dev.rafthttp.internal.http.UnauthenticatedExecutor;
 import dev.rafthttp.internal.jetty.TrustSweep;
 import dev.rafthttp.internal.tls.TlsReloader;
 import java.io.IOException;
@@ -18,7 +20,6 @@ import java.util.SortedMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
 import org.eclipse.jetty.io.EndPoint;
-import org.eclipse.jetty.server.AbstractNetworkConnector;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.NetworkConnector;
@@ -35,7 +36,8 @@ public final class PeerConnectors {
      */
     private static final int INPUT_BUFFER_BYTES = 64 << 10;
 
-    private final ConnectorFactory factory;
+    private final HttpConnections connections;
+    private final UnauthenticatedExecutor unauthenticated;
     private final HttpConfiguration http;
     private final Duration idleTimeout;
     private final Optional<ServerTls> tls;
@@ -49,29 +51,46 @@ public final class PeerConnectors {
      * @param tls the TLS files, or empty for plaintext
      */
     public PeerConnectors(
-            ConnectorFactory factory,
+            HttpConnections connections,
+            UnauthenticatedExecutor unauthenticated,
             HttpConfiguration http,
             Duration idleTimeout,
             AccessLimits access,
             Optional<TlsReloader> tls,
             LongSupplier nanoTime) {
-        this(factory, http, idleTimeout, access, nanoTime, tls.map(files -> new ServerTls(files, nanoTime)));
+        this(
+                connections,
+                unauthenticated,
+                http,
+                idleTimeout,
+                access,
+                nanoTime,
+                tls.map(files -> new ServerTls(files, nanoTime)));
         tls.ifPresent(files -> files.watch(new TrustSweep(this::endPoints, false, files)));
     }
 
     /** Creates connectors that use the application's TLS context. */
     public PeerConnectors(
-            ConnectorFactory factory,
+            HttpConnections connections,
+            UnauthenticatedExecutor unauthenticated,
             HttpConfiguration http,
             Duration idleTimeout,
             AccessLimits access,
             TransportConfig.TlsContext tls,
             LongSupplier nanoTime) {
-        this(factory, http, idleTimeout, access, nanoTime, Optional.of(new ServerTls(tls, nanoTime)));
+        this(
+                connections,
+                unauthenticated,
+                http,
+                idleTimeout,
+                access,
+                nanoTime,
+                Optional.of(new ServerTls(tls, nanoTime)));
     }
 
     private PeerConnectors(
-            ConnectorFactory factory,
+            HttpConnections connections,
+            UnauthenticatedExecutor unauthenticated,
             HttpConfiguration http,
             Duration idleTimeout,
             AccessLimits access,
@@ -84,8 +103,9 @@ public final class PeerConnectors {
         this.http = http;
         this.idleTimeout = idleTimeout;
         this.tls = tls;
-        this.factory = factory;
-        this.limiter = new ConnectionLimiter(Limits.of(access, factory.heapBytesPerConnection()), nanoTime);
+        this.connections = connections;
+        this.unauthenticated = unauthenticated;
+        this.limiter = new ConnectionLimiter(Limits.of(access, connections.heapBytes()), nanoTime);
     }
 
     /** Wraps the server's handler to enforce the limits and verify certificates. */
@@ -99,7 +119,12 @@ public final class PeerConnectors {
      * @param port the port, or 0 for an ephemeral port
      */
     public NetworkConnector open(Server server, String host, int port) throws IOException {
-        AbstractNetworkConnector connector = factory.bind(server, http, new InetSocketAddress(host, port));
+        FairConnector connector = new FairConnector(
+                server,
+                server.getThreadPool(),
+                unauthenticated,
+                connections.factory().apply(http));
+        connector.bind(new InetSocketAddress(host, port));
         tls.ifPresent(outer -> outer.addTo(connector));
         limiter.addTo(connector);
         connector.setIdleTimeout(idleTimeout.toMillis());

@@ -7,7 +7,8 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.VirtualScheduler;
-import dev.rafthttp.internal.http.ConnectorFactory;
+import dev.rafthttp.internal.http.HttpConnections;
+import dev.rafthttp.internal.http.UnauthenticatedExecutor;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.testkit.LogLines;
@@ -72,7 +73,8 @@ class ServerTlsTest {
             }
         };
         PeerConnectors connectors = new PeerConnectors(
-                ConnectorFactory.DEFAULT,
+                HttpConnections.DEFAULT,
+                new UnauthenticatedExecutor(jetty.getThreadPool()),
                 new HttpConfiguration(),
                 Duration.ofMinutes(5),
                 AccessLimits.DEFAULT,

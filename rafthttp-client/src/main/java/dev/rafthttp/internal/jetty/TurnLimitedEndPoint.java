@@ -1,4 +1,4 @@
-package dev.rafthttp.admin.eventloop;
+package dev.rafthttp.internal.jetty;
 
 import dev.rafthttp.internal.util.EventLoopThread;
 import java.io.IOException;
@@ -18,20 +18,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A socket endpoint that limits the work done per <em>turn</em>. A turn lasts from one selection to the next.
+ * Every connection of our clients and servers uses it, so none of them can monopolize a selector or a thread.
  *
  * <p>Once the limit is reached, reads and writes return without transferring any data. The caller then waits for the
  * selector, which serves all other connections first. A connection that exceeded its read time runs its next turn on
  * the executor.
  *
  * <p>The limit is enforced below TLS and HTTP, so it also covers input that never reaches a handler, such as framing,
- * pipelined requests and discarded bodies. Reads are limited by time rather than size, because the processing cost per
- * byte varies by orders of magnitude.
+ * interim responses, pipelined requests and discarded bodies. Reads are limited by time rather than size, because the
+ * processing cost per byte varies by orders of magnitude.
  */
-class LoopEndPoint extends SocketChannelEndPoint {
+public class TurnLimitedEndPoint extends SocketChannelEndPoint implements Executor {
     /**
      * Maximum time spent reading per turn on the selector thread. Kept short because all other connections are waiting.
      */
-    private static final long LOOP_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final long SELECTOR_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     /**
      * Maximum time spent reading per turn on a thread other than the selector thread. Long enough to amortize the cost
@@ -60,30 +61,56 @@ class LoopEndPoint extends SocketChannelEndPoint {
     private volatile long bytesWritten;
     private volatile long firstReadNanos;
     private volatile boolean readTimeExpired;
+    private volatile boolean isBusy;
 
     /** The selector thread that has read all available data from the socket in this turn, or null. */
     private volatile @Nullable Thread drainedBy;
 
     /** @param executor runs blocking callbacks, and all callbacks after the connection has used up a turn */
-    LoopEndPoint(
+    public TurnLimitedEndPoint(
             SocketChannel channel, ManagedSelector selector, SelectionKey key, Scheduler scheduler, Executor executor) {
         super(channel, selector, key, scheduler);
         this.executor = executor;
     }
 
+    /** Returns whether the connection used up its previous turn. */
+    protected final boolean isBusy() {
+        return isBusy;
+    }
+
+    /** Returns whether non-blocking callbacks may run on the selector thread in this turn. */
+    protected boolean mayUseSelectorThread() {
+        return !isBusy;
+    }
+
+    /** Returns whether a turn is over after it has read the given number of bytes in the given time. */
+    protected boolean isTurnOver(long bytes, long nanos) {
+        return bytes >= MIN_TURN_BYTES
+                && nanos >= (EventLoopThread.isCurrent() ? SELECTOR_TURN_NANOS : POOL_TURN_NANOS);
+    }
+
+    /** Runs a task of this connection on a thread other than the selector's. */
+    @Override
+    public void execute(Runnable task) {
+        executor.execute(task);
+    }
+
     @Override
     public @Nullable Runnable onSelected() {
-        boolean busy = readTimeExpired;
+        isBusy = readTimeExpired;
         readTimeExpired = false;
         drainedBy = null;
         bytesRead = 0;
         bytesWritten = 0;
         Runnable task = super.onSelected();
-        if (task == null || (!busy && Invocable.getInvocationType(task) == InvocationType.NON_BLOCKING)) {
-            return task;
+        if (task == null) {
+            return null;
+        }
+        if (mayUseSelectorThread() && Invocable.getInvocationType(task) == InvocationType.NON_BLOCKING) {
+            return Invocable.from(InvocationType.NON_BLOCKING, () -> EventLoopThread.runTurn(task));
         }
         try {
-            executor.execute(task);
+            execute(task);
         } catch (RejectedExecutionException e) {
             close(e);
         }
@@ -98,12 +125,10 @@ class LoopEndPoint extends SocketChannelEndPoint {
         if (Thread.currentThread().equals(drainedBy)) {
             return 0;
         }
-        boolean onLoop = EventLoopThread.isCurrent();
         long before = bytesRead;
         if (before == 0) {
             firstReadNanos = System.nanoTime();
-        } else if (before >= MIN_TURN_BYTES
-                && System.nanoTime() - firstReadNanos >= (onLoop ? LOOP_TURN_NANOS : POOL_TURN_NANOS)) {
+        } else if (isTurnOver(before, System.nanoTime() - firstReadNanos)) {
             readTimeExpired = true;
             return 0;
         }
@@ -111,7 +136,7 @@ class LoopEndPoint extends SocketChannelEndPoint {
         bytesRead = before + Math.max(0, filled);
         // A short read means that the socket is empty. Record this, because Jetty would otherwise make four more system
         // calls to confirm it.
-        if (onLoop && buffer.limit() < buffer.capacity()) {
+        if (buffer.limit() < buffer.capacity() && EventLoopThread.isCurrent()) {
             drainedBy = Thread.currentThread();
         }
         return filled;

@@ -1,4 +1,4 @@
-package dev.rafthttp.admin.eventloop;
+package dev.rafthttp.internal.http;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.concurrent.TimeUnit.SECONDS;
@@ -11,7 +11,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
-import java.nio.channels.DatagramChannel;
 import java.nio.channels.SelectableChannel;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
@@ -30,14 +29,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.eclipse.jetty.client.BytesRequestContent;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
-import org.eclipse.jetty.io.AbstractConnection;
 import org.eclipse.jetty.io.AbstractEndPoint;
 import org.eclipse.jetty.io.ClientConnector;
-import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.ManagedSelector;
-import org.eclipse.jetty.io.SelectorManager;
 import org.eclipse.jetty.io.SocketChannelEndPoint;
 import org.eclipse.jetty.io.ssl.SslHandshakeListener;
 import org.eclipse.jetty.server.AbstractConnectionFactory;
@@ -51,26 +47,23 @@ import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
-import org.eclipse.jetty.util.IO;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.eclipse.jetty.util.thread.Invocable;
 import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
-import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 import org.eclipse.jetty.util.thread.Scheduler;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** One test for each unspecified Jetty behavior that the event loop relies on. See docs/design/jetty.md. */
+/** One test for each unspecified Jetty behavior that our connectors rely on. See docs/design/jetty.md. */
 class JettyAssumptionsTest {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
     private static final String GET = "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n";
 
     private final QueuedThreadPool pool = new QueuedThreadPool();
     private final Server server = new Server(pool);
-    private final EventLoop loop = new EventLoop(pool);
     private final List<AutoCloseable> resources = new ArrayList<>();
 
     @AfterEach
@@ -79,96 +72,6 @@ class JettyAssumptionsTest {
             resource.close();
         }
         server.stop();
-    }
-
-    @Test
-    void shouldRunEarlyUpdatesBeforeSelectorHasStarted() throws Exception {
-        AtomicBoolean ran = new AtomicBoolean();
-        SelectorManager manager = new BareManager() {
-            @Override
-            protected ManagedSelector newSelector(int id) {
-                ManagedSelector selector = super.newSelector(id);
-                selector.submit(keys -> ran.set(true));
-                return selector;
-            }
-        };
-
-        start(manager);
-
-        assertThat(ran).isTrue();
-    }
-
-    @Test
-    void shouldKeepSelectorThreadWithPinningExecutor() throws Exception {
-        ManagedSelector selector = start(new BareManager());
-        Thread selectorThread = threadOf(selector);
-
-        // Run the task many times. Without pinning, the selector would move to another thread once the pool had
-        // reserved one.
-        for (int i = 0; i < 100; i++) {
-            CompletableFuture<Thread> taskThread = new CompletableFuture<>();
-            selectOnce(selector, 1, () -> taskThread.complete(Thread.currentThread()), InvocationType.BLOCKING);
-
-            assertThat(taskThread.get(30, SECONDS)).isNotEqualTo(selectorThread);
-            assertThat(threadOf(selector)).isEqualTo(selectorThread);
-        }
-    }
-
-    @Test
-    void shouldRunUpdatesAfterAllSelectedKeys() throws Exception {
-        ManagedSelector selector = start(new BareManager());
-        List<String> order = new CopyOnWriteArrayList<>();
-
-        selectOnce(
-                selector,
-                2,
-                () -> {
-                    order.add("key");
-                    selector.submit(keys -> order.add("update"));
-                },
-                InvocationType.NON_BLOCKING);
-
-        await().until(() -> order.size() == 4);
-        assertThat(order).containsExactly("key", "key", "update", "update");
-    }
-
-    @Test
-    void shouldSelectBetweenNestedUpdates() throws Exception {
-        ManagedSelector selector = start(new BareManager());
-        List<String> order = new CopyOnWriteArrayList<>();
-
-        selector.submit(first -> {
-            selectOnce(selector, 1, () -> order.add("key"), InvocationType.NON_BLOCKING);
-            selector.submit(second -> selector.submit(third -> order.add("update")));
-        });
-
-        await().until(() -> order.size() == 2);
-        assertThat(order).containsExactly("key", "update");
-    }
-
-    @Test
-    void shouldReplaceSelectionKeyAttachmentWhenEndPointIsCreated() throws Exception {
-        BlockingQueue<Object> attachments = new LinkedBlockingQueue<>();
-        CompletableFuture<SelectionKey> registered = new CompletableFuture<>();
-        SelectorManager manager = new BareManager() {
-            @Override
-            protected EndPoint newEndPoint(SelectableChannel channel, ManagedSelector selector, SelectionKey key) {
-                attachments.add(key.attachment());
-                registered.complete(key);
-                return super.newEndPoint(channel, selector, key);
-            }
-        };
-        ManagedSelector selector = start(manager);
-        SocketChannel channel = SocketChannel.open();
-        resources.add(channel.configureBlocking(false));
-
-        manager.accept(channel, "owner");
-
-        assertThat(attachments.poll(30, SECONDS)).isEqualTo("owner");
-        await().until(() -> {
-            threadOf(selector);
-            return registered.get(30, SECONDS).attachment() instanceof EndPoint;
-        });
     }
 
     @ParameterizedTest
@@ -209,7 +112,7 @@ class JettyAssumptionsTest {
     @ValueSource(booleans = {false, true})
     void shouldRunOnlyNonBlockingBodyCallbacksOnSelectorThread(boolean tls) throws Exception {
         List<Thread> handshakeAndHandler = new CopyOnWriteArrayList<>();
-        EventLoopConnector connector = connector(factories(tls));
+        FairConnector connector = connector(factories(tls));
         connector.addBean(new SslHandshakeListener() {
             @Override
             public void handshakeSucceeded(Event event) {
@@ -219,23 +122,23 @@ class JettyAssumptionsTest {
         CompletableFuture<Request> handled = new CompletableFuture<>();
         serve((request, response, callback) -> {
             handshakeAndHandler.add(Thread.currentThread());
+            FairConnectorTest.authenticate(request);
             return handled.complete(request);
         });
         Socket socket = connect(connector, tls);
         write(socket, "POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\n");
         Request request = handled.get(30, SECONDS);
-        // Wait until only the selector thread is busy. If the handler had not returned yet, its thread would run the
-        // callback.
-        await().until(() -> pool.getBusyThreads() == 1);
+        // Wait until only the acceptor and the selector are busy. If the handler had not returned yet, its thread would
+        // run the callback.
+        await().until(() -> pool.getBusyThreads() == 2);
         CompletableFuture<Thread> reader = new CompletableFuture<>();
 
         request.demand(Invocable.from(InvocationType.NON_BLOCKING, () -> reader.complete(Thread.currentThread())));
         write(socket, "x");
 
-        Thread loopThread =
-                CompletableFuture.supplyAsync(Thread::currentThread, loop).get(30, SECONDS);
-        assertThat(reader.get(30, SECONDS)).isEqualTo(loopThread);
-        assertThat(handshakeAndHandler).hasSize(tls ? 2 : 1).doesNotContain(loopThread);
+        Thread selectorThread = threadOf(connector.getSelectorManager().getBean(ManagedSelector.class));
+        assertThat(reader.get(30, SECONDS)).isEqualTo(selectorThread);
+        assertThat(handshakeAndHandler).hasSize(tls ? 2 : 1).doesNotContain(selectorThread);
     }
 
     @Test
@@ -246,7 +149,7 @@ class JettyAssumptionsTest {
             customized.add(request.getMethod());
             return request;
         });
-        EventLoopConnector connector = connector(new HttpConnectionFactory(http));
+        FairConnector connector = connector(new HttpConnectionFactory(http));
         server.start();
         Socket socket = connect(connector, false);
 
@@ -258,7 +161,7 @@ class JettyAssumptionsTest {
 
     @Test
     void shouldLetHandlerBorrowReadInterestDuringExchange() throws Exception {
-        EventLoopConnector connector = connector(new HttpConnectionFactory());
+        FairConnector connector = connector(new HttpConnectionFactory());
         BlockingQueue<Runnable> exchanges = new LinkedBlockingQueue<>();
         List<Boolean> borrowed = new CopyOnWriteArrayList<>();
         serve((request, response, callback) -> exchanges.add(() -> {
@@ -281,7 +184,7 @@ class JettyAssumptionsTest {
 
     @Test
     void shouldDeferClientAbortUntilDemandCallbackReturns() throws Exception {
-        EventLoopConnector connector = connector(new HttpConnectionFactory());
+        FairConnector connector = connector(new HttpConnectionFactory());
         serve((request, response, callback) -> {
             response.write(false, US_ASCII.encode("x"), Callback.NOOP);
             return true;
@@ -305,26 +208,6 @@ class JettyAssumptionsTest {
         leave.release();
         assertThat(aborted.get(30, SECONDS)).isTrue();
         failed.get(30, SECONDS);
-    }
-
-    /** A selector manager whose connections do nothing. */
-    private class BareManager extends SelectorManager {
-        BareManager() {
-            super(LoopSelector.pinning(pool), new ScheduledExecutorScheduler(), 1);
-        }
-
-        @Override
-        protected EndPoint newEndPoint(SelectableChannel channel, ManagedSelector selector, SelectionKey key) {
-            return new SocketChannelEndPoint((SocketChannel) channel, selector, key, getScheduler());
-        }
-
-        @Override
-        public Connection newConnection(SelectableChannel channel, EndPoint endPoint, Object attachment) {
-            return new AbstractConnection(endPoint, pool) {
-                @Override
-                public void onFillable() {}
-            };
-        }
     }
 
     /** An endpoint that allows only one read and one write per selection. */
@@ -354,50 +237,14 @@ class JettyAssumptionsTest {
         }
     }
 
-    /** A selectable that is ready immediately and returns its task only once. */
-    private record OneShot(SelectableChannel channel, Runnable task) implements ManagedSelector.Selectable {
-        @Override
-        public Runnable onSelected() {
-            IO.close(channel);
-            return task;
-        }
-
-        @Override
-        public void updateKey() {}
-
-        @Override
-        public void replaceKey(SelectionKey key) {}
-    }
-
-    /** Makes the next select return {@code count} keys, each of which produces the given task. */
-    private static void selectOnce(ManagedSelector selector, int count, Runnable task, InvocationType type) {
-        selector.submit(keys -> {
-            try {
-                for (int i = 0; i < count; i++) {
-                    SelectableChannel writable = DatagramChannel.open().configureBlocking(false);
-                    writable.register(keys, SelectionKey.OP_WRITE, new OneShot(writable, Invocable.from(type, task)));
-                }
-            } catch (IOException e) {
-                throw new AssertionError(e);
-            }
-        });
-    }
-
-    private ManagedSelector start(SelectorManager manager) throws Exception {
-        pool.start();
-        manager.start();
-        resources.add(manager::stop);
-        resources.add(pool::stop);
-        return manager.getBean(ManagedSelector.class);
-    }
-
     private static Thread threadOf(ManagedSelector selector) throws Exception {
         return CompletableFuture.supplyAsync(Thread::currentThread, task -> selector.submit(keys -> task.run()))
                 .get(30, SECONDS);
     }
 
-    private EventLoopConnector connector(ConnectionFactory... factories) throws IOException {
-        EventLoopConnector connector = new EventLoopConnector(server, loop, pool, factories);
+    private FairConnector connector(ConnectionFactory... factories) throws IOException {
+        FairConnector connector = new FairConnector(server, pool, new UnauthenticatedExecutor(pool), factories[0]);
+        connector.setConnectionFactories(List.of(factories));
         connector.bind(new InetSocketAddress(LOOPBACK, 0));
         server.addConnector(connector);
         return connector;
@@ -441,7 +288,7 @@ class JettyAssumptionsTest {
                 .timeout(30, SECONDS);
     }
 
-    private Socket connect(EventLoopConnector connector, boolean tls) throws Exception {
+    private Socket connect(FairConnector connector, boolean tls) throws Exception {
         Socket socket;
         if (tls) {
             SslContextFactory.Client context = new SslContextFactory.Client(true);

@@ -1,5 +1,6 @@
-package dev.rafthttp.admin.eventloop;
+package dev.rafthttp.admin.http;
 
+import dev.rafthttp.internal.http.HttpConnections;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpStatus;
@@ -20,10 +21,13 @@ public final class FieldLimit {
     /** The maximum number of fields per request. Apache httpd and Tomcat use the same default. */
     static final int MAX_FIELDS = 100;
 
+    /** Connections with this limit, each of which occupies only tens of kilobytes. */
+    public static final HttpConnections CONNECTIONS = new HttpConnections(FieldLimit::newConnectionFactory, 128 << 10);
+
     private FieldLimit() {}
 
     /** Returns an HTTP/1.1 connection factory that responds with status 431 if a request has too many fields. */
-    public static HttpConnectionFactory newConnectionFactory(HttpConfiguration http) {
+    static HttpConnectionFactory newConnectionFactory(HttpConfiguration http) {
         return new LimitedFactory(http);
     }
 

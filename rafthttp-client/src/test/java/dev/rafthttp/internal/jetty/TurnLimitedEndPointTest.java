@@ -1,11 +1,15 @@
-package dev.rafthttp.admin.eventloop;
+package dev.rafthttp.internal.jetty;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.internal.util.EventLoopThread;
+import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.channels.SelectableChannel;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -16,14 +20,13 @@ import java.util.concurrent.FutureTask;
 import org.eclipse.jetty.io.AbstractConnection;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
-import org.eclipse.jetty.server.AbstractConnectionFactory;
-import org.eclipse.jetty.server.ConnectionFactory;
-import org.eclipse.jetty.server.Connector;
-import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.io.ManagedSelector;
+import org.eclipse.jetty.io.SelectorManager;
 import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,13 +37,12 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Tests the turn limit with endless reads and writes. The serving thread also acts as the client of a Unix socket, so
  * the socket is never empty or full and only the turn limit can end the loop.
  */
-class TurnLimitTest {
+class TurnLimitedEndPointTest {
     private static final int BLOCK_BYTES = 1 << 10;
 
     private final QueuedThreadPool pool = new QueuedThreadPool();
-    private final EventLoop loop = new EventLoop(pool);
     private final ExecutorService worker = Executors.newSingleThreadExecutor();
-    private final Server server = new Server(pool);
+    private SelectorManager manager;
     private SocketChannel client;
 
     @TempDir
@@ -49,33 +51,34 @@ class TurnLimitTest {
     @AfterEach
     void stop() throws Exception {
         client.close();
-        server.stop();
+        manager.stop();
+        pool.stop();
         worker.shutdown();
     }
 
     @ParameterizedTest
     @EnumSource(names = {"NON_BLOCKING", "BLOCKING"})
-    void shouldMoveEndlessReadOffEventLoop(InvocationType type) throws Exception {
+    void shouldMoveEndlessReadOffSelector(InvocationType type) throws Exception {
         EndPoint socket = connectRaw();
         client.write(ByteBuffer.allocate(BLOCK_BYTES));
 
-        boolean startedOnLoop = whenReadable(socket, type, () -> {
+        boolean startedOnSelector = whenReadable(socket, type, () -> {
             while (socket.fill(BufferUtil.allocate(BLOCK_BYTES)) > 0) {
                 client.write(ByteBuffer.allocate(BLOCK_BYTES));
             }
             return EventLoopThread.isCurrent();
         });
 
-        assertThat(startedOnLoop).isEqualTo(type == InvocationType.NON_BLOCKING);
+        assertThat(startedOnSelector).isEqualTo(type == InvocationType.NON_BLOCKING);
         assertThat(whenReadable(socket, type, () -> {
                     assertThat(socket.fill(BufferUtil.allocate(BLOCK_BYTES))).isEqualTo(BLOCK_BYTES);
                     return EventLoopThread.isCurrent();
                 }))
-                .as("second turn runs on the loop")
+                .as("second turn runs on the selector")
                 .isFalse();
 
         client.write(ByteBuffer.allocate(1));
-        assertThat(whenReadable(socket, type, EventLoopThread::isCurrent)).isEqualTo(startedOnLoop);
+        assertThat(whenReadable(socket, type, EventLoopThread::isCurrent)).isEqualTo(startedOnSelector);
     }
 
     @Test
@@ -90,29 +93,24 @@ class TurnLimitTest {
             socket.write(resumed, ByteBuffer.allocate(1));
             return null;
         });
-        loop.execute(flood);
+        EventLoopThread.runTurn(flood);
 
         flood.get(30, SECONDS);
         resumed.get(30, SECONDS);
         assertThat(client.read(ByteBuffer.allocate(2))).isOne();
     }
 
-    private void connect(ConnectionFactory factory) throws Exception {
-        UnixDomainSocketAddress address = UnixDomainSocketAddress.of(directory.resolve("s"));
-        EventLoopConnector connector = new EventLoopConnector(server, loop, worker, factory);
-        connector.setIdleTimeout(0);
-        connector.bind(address);
-        server.addConnector(connector);
-        server.start();
-        client = SocketChannel.open(address);
-    }
-
     /** Returns the server side of a raw connection, which has no protocol handler reading from it. */
     private EndPoint connectRaw() throws Exception {
         CompletableFuture<EndPoint> accepted = new CompletableFuture<>();
-        connect(new AbstractConnectionFactory("raw") {
+        manager = new SelectorManager(pool, new ScheduledExecutorScheduler(), 1) {
             @Override
-            public Connection newConnection(Connector connector, EndPoint socket) {
+            protected EndPoint newEndPoint(SelectableChannel channel, ManagedSelector selector, SelectionKey key) {
+                return new TurnLimitedEndPoint((SocketChannel) channel, selector, key, getScheduler(), worker);
+            }
+
+            @Override
+            public Connection newConnection(SelectableChannel channel, EndPoint socket, Object attachment) {
                 return new AbstractConnection(socket, worker) {
                     @Override
                     public void onOpen() {
@@ -123,7 +121,14 @@ class TurnLimitTest {
                     public void onFillable() {}
                 };
             }
-        });
+        };
+        pool.start();
+        manager.start();
+        try (ServerSocketChannel listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            listener.bind(UnixDomainSocketAddress.of(directory.resolve("s")));
+            client = SocketChannel.open(listener.getLocalAddress());
+            manager.accept(listener.accept().configureBlocking(false));
+        }
         return accepted.get(30, SECONDS);
     }
 
