@@ -62,7 +62,8 @@ module dev.rafthttp.core {
             dev.rafthttp.server;
     exports dev.rafthttp.internal.tls to
             dev.rafthttp.client,
-            dev.rafthttp.server;
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.util to
             dev.rafthttp.client,
             dev.rafthttp.microraft,

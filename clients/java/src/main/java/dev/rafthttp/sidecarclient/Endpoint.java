@@ -1,5 +1,8 @@
 package dev.rafthttp.sidecarclient;
 
+import dev.rafthttp.internal.tls.TlsFilesException;
+import dev.rafthttp.internal.tls.TlsMaterial;
+import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.internal.net.UrlHost;
 import java.io.IOException;
 import java.io.InputStream;
@@ -73,22 +76,10 @@ record Endpoint(
 
     /** Returns a context that trusts only the certificates in a PEM file. */
     static SSLContext trusting(Path caFile) throws IOException {
-        try (InputStream pem = Files.newInputStream(caFile)) {
-            KeyStore anchors = KeyStore.getInstance(KeyStore.getDefaultType());
-            anchors.load(null, null);
-            for (Certificate ca : CertificateFactory.getInstance("X.509").generateCertificates(pem)) {
-                anchors.setCertificateEntry("ca-" + anchors.size(), ca);
-            }
-            if (anchors.size() == 0) {
-                throw new CertificateException("no certificate found");
-            }
-            TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            trust.init(anchors);
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, trust.getTrustManagers(), null);
-            return context;
-        } catch (GeneralSecurityException e) {
-            throw new IOException("invalid CA file " + caFile + ": " + e.getMessage(), e);
+        try {
+            return TlsMaterial.load(PeerTls.trustOnly(caFile)).newContext();
+        } catch (TlsFilesException e) {
+            throw new IOException(e.getMessage(), e);
         }
     }
 }

@@ -112,13 +112,37 @@ final class Issuers {
         return Optional.empty();
     }
 
+    /**
+     * Continues a path from a trusted intermediate CA through its trusted issuers. An issuer outside its validity
+     * period is left out, so that the intermediate remains a trust anchor, as it is in Go.
+     */
+    List<X509Certificate> extendToRoot(List<X509Certificate> path) {
+        Instant now = Instant.now();
+        List<X509Certificate> extended = new ArrayList<>(path);
+        for (int i = path.size() - 1; i < extended.size() && !isSelfIssued(extended.get(i)); i++) {
+            issuersOf(extended.get(i), List.of(), extended).stream()
+                    .filter(ca -> validUntil(ca, now).isAfter(now))
+                    .max(Comparator.comparing(ca -> validUntil(ca, now)))
+                    .ifPresent(extended::add);
+        }
+        return extended;
+    }
+
+    static boolean isSelfIssued(X509Certificate certificate) {
+        return certificate.getSubjectX500Principal().equals(certificate.getIssuerX500Principal());
+    }
+
+    private static Instant validUntil(X509Certificate ca, Instant now) {
+        return now.isBefore(ca.getNotBefore().toInstant())
+                ? Instant.MIN
+                : ca.getNotAfter().toInstant();
+    }
+
     /** Ignores the leaf, which all paths share. */
     private static Instant validUntil(List<X509Certificate> path, Instant now) {
         return path.stream()
                 .skip(1)
-                .map(ca -> now.isBefore(ca.getNotBefore().toInstant())
-                        ? Instant.MIN
-                        : ca.getNotAfter().toInstant())
+                .map(ca -> validUntil(ca, now))
                 .min(Comparator.naturalOrder())
                 .orElse(Instant.MAX);
     }

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.tls;
 
+import java.security.cert.X509CertSelector;
 import dev.rafthttp.internal.util.CertificateNames;
 import dev.rafthttp.tls.AllowedPeers;
 import java.io.IOException;
@@ -42,6 +43,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
     private static final String ANY_KEY_EXCHANGE = "UNKNOWN";
 
     private static final int KEY_CERT_SIGN = 5;
+    private static final String NAME_CONSTRAINTS = "2.5.29.30";
 
     private final X509ExtendedTrustManager validator;
     private final Issuers issuers;
@@ -138,17 +140,67 @@ final class PeerTrust extends X509ExtendedTrustManager {
         List<X509Certificate> chain = issuers.withoutUntrustedCas(List.of(presented));
         // The JDK tries no other path if an ordered chain contains an expired CA, and reorders only short chains.
         List<X509Certificate> path = issuers.path(chain).orElse(chain.subList(0, 1));
+        List<X509Certificate> toRoot = path;
+        if (path.size() > 1) {
+            toRoot = issuers.extendToRoot(path);
+            // Check this first, because open connections tolerate an expiry, which must not hide a violation.
+            checkAnchorConstraints(toRoot);
+        }
         try {
+            // The JDK's trust manager stops at the first trusted certificate, and does not check that one.
             validation.run(path.toArray(X509Certificate[]::new));
+            path.get(path.size() - 1).checkValidity();
+            if (toRoot.size() > path.size()) {
+                validateBelowAnchor(toRoot);
+            }
         } catch (CertificateException e) {
             throw explained(chain, e);
         }
-        X509Certificate anchor = path.get(path.size() - 1);
-        if (path.size() > 1 && !mayIssue(anchor)) {
-            throw new CertificateException("certificate for " + CertificateNames.describe(chain.get(0))
-                    + " was issued by " + CertificateNames.describe(anchor) + ", which is trusted but is not a CA");
-        }
         checkValidated(chain);
+    }
+
+    /** Applies the constraints of a path's trust anchor, which Go enforces and the JDK ignores. */
+    private static void checkAnchorConstraints(List<X509Certificate> path) throws CertificateException {
+        X509Certificate leaf = path.get(0);
+        X509Certificate anchor = path.get(path.size() - 1);
+        // RFC 5280, section 6.1: self-issued intermediates do not count toward the path length.
+        long intermediates = path.subList(1, path.size() - 1).stream()
+                .filter(ca -> !Issuers.isSelfIssued(ca)).count();
+        String violation;
+        if (!mayIssue(anchor)) {
+            violation = "which is trusted but is not a CA";
+        } else if (anchor.getVersion() >= 3 && intermediates > anchor.getBasicConstraints()) {
+            violation = "whose path length constraint it violates";
+        } else if (!permittedNames(anchor).match(leaf)) {
+            violation = "whose name constraints it violates";
+        } else {
+            return;
+        }
+        throw new CertificateException("certificate for " + CertificateNames.describe(leaf) + " was issued by "
+                + CertificateNames.describe(anchor) + ", " + violation);
+    }
+
+    private static X509CertSelector permittedNames(X509Certificate ca) throws CertificateException {
+        X509CertSelector selector = new X509CertSelector();
+        byte[] extension = ca.getExtensionValue(NAME_CONSTRAINTS);
+        try {
+            selector.setNameConstraints(extension == null ? null : Der.of(extension).first().encoded());
+        } catch (IOException | InvalidPemException e) {
+            throw new CertificateException("cannot parse the name constraints of " + CertificateNames.describe(ca), e);
+        }
+        return selector;
+    }
+
+    private static void validateBelowAnchor(List<X509Certificate> path) throws CertificateException {
+        try {
+            PKIXParameters parameters = new PKIXParameters(Set.of(new TrustAnchor(path.get(path.size() - 1), null)));
+            parameters.setRevocationEnabled(false);
+            CertPath belowAnchor =
+                    CertificateFactory.getInstance("X.509").generateCertPath(path.subList(0, path.size() - 1));
+            CertPathValidator.getInstance("PKIX").validate(belowAnchor, parameters);
+        } catch (GeneralSecurityException e) {
+            throw new CertificateException(e.getMessage(), e);
+        }
     }
 
     /**
@@ -175,15 +227,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
                 jdk.run(path);
                 return;
             }
-            try {
-                PKIXParameters parameters = new PKIXParameters(Set.of(new TrustAnchor(path[path.length - 1], null)));
-                parameters.setRevocationEnabled(false);
-                CertPath belowAnchor = CertificateFactory.getInstance("X.509")
-                        .generateCertPath(List.of(path).subList(0, path.length - 1));
-                CertPathValidator.getInstance("PKIX").validate(belowAnchor, parameters);
-            } catch (GeneralSecurityException e) {
-                throw new CertificateException(e.getMessage(), e);
-            }
+            validateBelowAnchor(List.of(path));
             if (!Certificates.allowsAuthentication(leaf, isServer)) {
                 throw new CertificateException(
                         "its extended key usage lacks " + (isServer ? "serverAuth" : "clientAuth"));

@@ -129,6 +129,66 @@ class PeerTrustTest {
                 .hasMessageEndingWith("\"CN=forged\", which is not trusted");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldRejectOnlyNewConnectionsWhenTrustedCaHasExpired(boolean isDialed) {
+        TestCa issuer = ca.intermediate("issuer");
+        Instant past = Instant.now().minusSeconds(60);
+        X509Certificate expired = ca.reissue(issuer, past);
+        X509Certificate[] chain = leaf(issuer, "peer.example");
+
+        for (PeerTrust each : List.of(
+                trusting(expired), trusting(expired, ca.certificate()), trusting(issuer.reissue(issuer, past)))) {
+            assertThat(each.rejection(chain, isDialed, false).orElse("accepted"))
+                    .contains("CN=issuer", "expired at");
+            assertThat(each.rejection(chain, isDialed, true)).isEmpty();
+        }
+    }
+
+    @Test
+    void shouldTrustOtherCasWhenBundleContainsExpiredCa() {
+        TestCa issuer = ca.intermediate("issuer");
+        Instant past = Instant.now().minusSeconds(60);
+        X509Certificate[] chain = {leaf(issuer, "peer.example")[0], issuer.certificate()};
+
+        for (X509Certificate expired : List.of(ca.reissue(issuer, past), ca.reissue(ca, past))) {
+            assertThat(trusting(expired, ca.certificate()).rejection(chain, false, false))
+                    .isEmpty();
+            assertThat(trusting(expired, issuer.certificate()).rejection(chain, true, false))
+                    .isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldApplyConstraintsOfTrustedCa(boolean isDialed) {
+        TestCa issuer = ca.intermediate("issuer");
+        X509Certificate constrained = ca.constrain(issuer, "staging.example");
+        TestCa below = issuer.intermediate("ca.staging.example");
+        X509Certificate[] tooLong = {leaf(below, "a.staging.example")[0], below.certificate()};
+
+        for (PeerTrust each : List.of(
+                trusting(constrained),
+                trusting(constrained, ca.certificate()),
+                trusting(constrained, ca.certificate(), below.certificate()),
+                trusting(issuer.constrain(issuer, "staging.example")))) {
+            assertThat(each.rejection(leaf(issuer, "a.staging.example"), isDialed, false))
+                    .isEmpty();
+            assertThat(each.rejection(leaf(issuer, "prod.example"), isDialed, true)
+                            .orElse("accepted"))
+                    .contains("name constraints");
+            assertThat(each.rejection(tooLong, isDialed, false)).isPresent();
+        }
+    }
+
+    private static PeerTrust trusting(X509Certificate... cas) {
+        return PeerTrust.of(List.of(cas), AllowedPeers.ANY, RevokedCertificates.NONE);
+    }
+
+    private static X509Certificate[] leaf(TestCa issuer, String host) {
+        return new X509Certificate[] {issuer.issue("peer", host).certificate()};
+    }
+
     /** Returns a certificate with a false signature, and a DSA key that takes minutes to verify any signature. */
     private static X509Certificate withHugeKey(String subject, String issuer) throws Exception {
         Random random = new Random(1);
