@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /**
  * The TLS settings for peer connections; etcd's {@code transport.TLSInfo}. Files are reloaded when they change, and
- * may be as large as a sixteenth of the heap. CRLs are limited to 1/48 of the heap, measured in DER.
+ * may be as large as a sixteenth of the heap. CRLs are limited to 1/128 of the heap, measured in DER.
  *
  * @param certFile the member's PEM certificate, followed by any intermediate certificates. Its subject alternative
  *     names must include the hosts of the member's peer URLs

@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.tls;
 
-import java.security.cert.X509CertSelector;
 import dev.rafthttp.internal.util.CertificateNames;
 import dev.rafthttp.tls.AllowedPeers;
 import java.io.IOException;
@@ -17,10 +16,12 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.PKIXParameters;
 import java.security.cert.TrustAnchor;
+import java.security.cert.X509CertSelector;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The trust manager for peers. Accepts a certificate if a trusted CA issued it, no certificate in its path is revoked,
  * it is on the allowlist, and it has the expected identity. The JDK's trust manager validates the chain and, for
- * outbound connections, the host name. Immutable.
+ * outbound connections, the host name. Thread-safe.
  */
 final class PeerTrust extends X509ExtendedTrustManager {
     /**
@@ -48,7 +49,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
     private final X509ExtendedTrustManager validator;
     private final Issuers issuers;
     private final AllowedPeers allowed;
-    private final RevokedCertificates revoked;
+    private final Supplier<RevokedCertificates> revoked;
     private final CertificateCheck identity;
 
     private interface Validation {
@@ -59,7 +60,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
             X509ExtendedTrustManager validator,
             Issuers issuers,
             AllowedPeers allowed,
-            RevokedCertificates revoked,
+            Supplier<RevokedCertificates> revoked,
             CertificateCheck identity) {
         this.validator = validator;
         this.issuers = issuers;
@@ -70,6 +71,14 @@ final class PeerTrust extends X509ExtendedTrustManager {
 
     /** @param trusted the trusted CAs; empty for the JVM's defaults */
     static PeerTrust of(List<X509Certificate> trusted, AllowedPeers allowed, RevokedCertificates revoked) {
+        return of(trusted, allowed, () -> revoked);
+    }
+
+    /**
+     * @param revoked returns the current CRLs. An open connection retains its trust manager, and must not keep replaced
+     *     CRLs in memory
+     */
+    static PeerTrust of(List<X509Certificate> trusted, AllowedPeers allowed, Supplier<RevokedCertificates> revoked) {
         try {
             TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
             factory.init(trusted.isEmpty() ? null : storeOf(trusted));
@@ -100,7 +109,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
     }
 
     RevokedCertificates revoked() {
-        return revoked;
+        return revoked.get();
     }
 
     /** Returns a new context with an empty session cache. */
@@ -165,7 +174,8 @@ final class PeerTrust extends X509ExtendedTrustManager {
         X509Certificate anchor = path.get(path.size() - 1);
         // RFC 5280, section 6.1: self-issued intermediates do not count toward the path length.
         long intermediates = path.subList(1, path.size() - 1).stream()
-                .filter(ca -> !Issuers.isSelfIssued(ca)).count();
+                .filter(ca -> !Issuers.isSelfIssued(ca))
+                .count();
         String violation;
         if (!mayIssue(anchor)) {
             violation = "which is trusted but is not a CA";
@@ -184,7 +194,8 @@ final class PeerTrust extends X509ExtendedTrustManager {
         X509CertSelector selector = new X509CertSelector();
         byte[] extension = ca.getExtensionValue(NAME_CONSTRAINTS);
         try {
-            selector.setNameConstraints(extension == null ? null : Der.of(extension).first().encoded());
+            selector.setNameConstraints(
+                    extension == null ? null : Der.of(extension).first().encoded());
         } catch (IOException | InvalidPemException e) {
             throw new CertificateException("cannot parse the name constraints of " + CertificateNames.describe(ca), e);
         }
@@ -244,9 +255,10 @@ final class PeerTrust extends X509ExtendedTrustManager {
     }
 
     private void checkValidated(List<X509Certificate> chain) throws CertificateException {
+        RevokedCertificates crls = revoked();
         // Check all issuers, because a trusted intermediate CA may itself be revoked.
-        for (X509Certificate each : revoked.isEmpty() ? List.<X509Certificate>of() : issuers.all(chain)) {
-            String revocation = revoked.rejection(each).orElse(null);
+        for (X509Certificate each : crls.isEmpty() ? List.<X509Certificate>of() : issuers.all(chain)) {
+            String revocation = crls.rejection(each).orElse(null);
             if (revocation != null) {
                 // On outbound connections, this cause makes the JDK send the certificate_revoked alert.
                 throw new CertificateException(

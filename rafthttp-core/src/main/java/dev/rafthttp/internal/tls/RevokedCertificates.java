@@ -30,8 +30,18 @@ import org.jspecify.annotations.Nullable;
 final class RevokedCertificates {
     static final RevokedCertificates NONE = new RevokedCertificates(List.of());
 
-    /** The size limit for a file's CRLs in DER. The JDK needs up to 16 times their size: a third of the heap. */
-    static final int MAX_DER_BYTES = TlsLoader.MAX_FILE_BYTES / 3;
+    /**
+     * The heap required per byte of DER. During a reload, the JDK's objects, the old list and the new list must fit
+     * beside a full memory budget. CrlMemoryIT verifies this with the entries that need the most heap per byte.
+     */
+    private static final int HEAP_PER_DER_BYTE = 128;
+
+    /** The size limit for a file's CRLs in DER. */
+    static final int MAX_DER_BYTES =
+            (int) Math.min(1 << 28, Runtime.getRuntime().maxMemory() / HEAP_PER_DER_BYTE);
+
+    /** The size limit for the file, which leaves room for PEM's encoding and for text between the blocks. */
+    static final int MAX_FILE_BYTES = 4 * MAX_DER_BYTES;
 
     private static final String PEM = "-----BEGIN ";
     private static final String LABEL = "X509 CRL";
@@ -40,8 +50,7 @@ final class RevokedCertificates {
     private final List<RevocationList> lists;
 
     /**
-     * The revocation dates by serial number. They are a fraction of the size of the JDK's objects, which matters because
-     * an open connection retains the CRLs of its handshake.
+     * The revocation dates by serial number. They are a fraction of the size of the JDK's objects.
      *
      * @param indirect the CRL itself, if it has entries for other issuers. The JDK's entry set merges equal entries of
      *     different issuers, so a copy could miss one
@@ -106,11 +115,20 @@ final class RevokedCertificates {
         } else {
             blocks.add(content);
         }
-        if (blocks.stream().mapToInt(der -> der.length).sum() > MAX_DER_BYTES) {
-            throw new InvalidPemException("contains more than " + LogText.size(MAX_DER_BYTES)
-                    + " of CRLs in DER, 1/48 of the heap (increase -Xmx to load it)");
+        int bytes = blocks.stream().mapToInt(der -> der.length).sum();
+        if (bytes > MAX_DER_BYTES) {
+            throw tooLarge(bytes);
         }
         return blocks;
+    }
+
+    /** Returns the error for CRLs that exceed a size limit. It names a heap size that is sufficient. */
+    static InvalidPemException tooLarge(long bytes) {
+        // Depending on the garbage collector, up to a ninth of -Xmx does not count as usable heap.
+        long heapMib = (bytes * HEAP_PER_DER_BYTE / 7 * 8 >> 20) + 1;
+        return new InvalidPemException("contains more than " + LogText.size(MAX_DER_BYTES) + " of CRLs, 1/"
+                + HEAP_PER_DER_BYTE + " of the heap (loading " + LogText.size(bytes) + " needs a heap of " + heapMib
+                + " MiB: set -Xmx" + heapMib + "m)");
     }
 
     private static List<X509CRL> parse(byte[] der) throws InvalidPemException {

@@ -103,13 +103,13 @@ final class TlsLoader {
         return new TlsMaterial(
                 server.value,
                 client.value.or(() -> server.value),
-                PeerTrust.of(cas(), tls.allowed(), revoked.value.orElse(RevokedCertificates.NONE)));
+                PeerTrust.of(cas(), tls.allowed(), () -> revoked.value.orElse(RevokedCertificates.NONE)));
     }
 
     /** A value that is loaded from files that belong together. It is empty if they are not configured. */
     private static final class Part<T> {
         private final Function<Load, Optional<T>> reader;
-        private Optional<T> value;
+        private volatile Optional<T> value;
         private Load inUse = new Load();
         private Load latest = inUse;
 
@@ -177,9 +177,7 @@ final class TlsLoader {
         <T> Optional<T> read(TlsFile file, Path path, Format<T> format) {
             long checksum = UNREADABLE;
             try {
-                byte[] content = SafeFiles.read(path, MAX_FILE_BYTES)
-                        .orElseThrow(() -> new InvalidPemException("is larger than " + LogText.size(MAX_FILE_BYTES)
-                                + ", a sixteenth of the heap (increase -Xmx to load it)"));
+                byte[] content = content(file, path);
                 CRC32C crc = new CRC32C();
                 crc.update(content);
                 checksum = crc.getValue();
@@ -195,6 +193,19 @@ final class TlsLoader {
                 checksums.putIfAbsent(path, checksum);
             }
             return Optional.empty();
+        }
+
+        private static byte[] content(TlsFile file, Path path) throws IOException, InvalidPemException {
+            boolean isCrl = file == TlsFile.CRL;
+            Optional<byte[]> content =
+                    SafeFiles.read(path, isCrl ? RevokedCertificates.MAX_FILE_BYTES : MAX_FILE_BYTES);
+            if (content.isPresent()) {
+                return content.get();
+            }
+            throw isCrl
+                    ? RevokedCertificates.tooLarge(Files.size(path))
+                    : new InvalidPemException("is larger than " + LogText.size(MAX_FILE_BYTES)
+                            + ", a sixteenth of the heap (increase -Xmx to load it)");
         }
 
         /** Returns whether all files were read and are unchanged. Does not hold a file in memory. */

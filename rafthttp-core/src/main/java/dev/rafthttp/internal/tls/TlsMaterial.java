@@ -6,7 +6,7 @@ import java.util.Optional;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 
-/** An immutable snapshot of the TLS files. */
+/** A snapshot of the TLS files, except that the most recently loaded CRLs apply. Thread-safe. */
 public final class TlsMaterial {
     private final Optional<Credential> server;
     private final Optional<Credential> client;
