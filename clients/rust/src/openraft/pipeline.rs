@@ -50,6 +50,8 @@ pub(super) struct Sender<'a, C: TypeConfig, I> {
     fragments: Bytes,
     /// The appends whose results have not been returned, each with its response if that has arrived.
     in_flight: VecDeque<(Message, Option<Response<C>>)>,
+    /// How often they have been repeated.
+    round: u64,
 }
 
 impl<'a, C: TypeConfig, I: Stream<Item = AppendEntriesRequest<C>> + Unpin> Sender<'a, C, I> {
@@ -61,6 +63,7 @@ impl<'a, C: TypeConfig, I: Stream<Item = AppendEntriesRequest<C>> + Unpin> Sende
             rest: None,
             fragments: Bytes::new(),
             in_flight: VecDeque::new(),
+            round: 0,
         }
     }
 
@@ -98,7 +101,7 @@ impl<'a, C: TypeConfig, I: Stream<Item = AppendEntriesRequest<C>> + Unpin> Sende
                         return Err(self.call.timed_out(TIMEOUT));
                     }
                     waited += PROBE_INTERVAL;
-                    self.call.send(&Body::Probe(self.oldest()), Vec::new())?;
+                    self.call.send(&Body::Probe { oldest: self.oldest(), round: self.round }, Vec::new())?;
                 }
             }
         }
@@ -153,7 +156,12 @@ impl<'a, C: TypeConfig, I: Stream<Item = AppendEntriesRequest<C>> + Unpin> Sende
         let Some(position) = sequence.checked_sub(self.oldest()) else { return };
         let mut from_there = self.in_flight.iter_mut().skip(position.try_into().unwrap_or(usize::MAX));
         match response {
-            Response::Missing => from_there.for_each(|(append, _)| self.call.repeat(append)),
+            // The probe was queued ahead of the repeated appends, so it reports a loss that they already repair.
+            Response::Missing { round } if round < self.round => {}
+            Response::Missing { .. } => {
+                self.round += 1;
+                from_there.for_each(|(append, _)| self.call.repeat(append));
+            }
             response => from_there.next().map_or((), |(_, slot)| *slot = Some(response)),
         }
     }
@@ -229,12 +237,12 @@ impl<C: TypeConfig> Receiver<C> {
     }
 
     /// Answers a probe from a sender that has sent the appends before `end`, and awaits the responses from `oldest` on.
-    pub(super) fn on_probe(&self, oldest: u64, end: u64) {
+    pub(super) fn on_probe(&self, oldest: u64, end: u64, round: u64) {
         for (_, response) in self.responses.lock().unwrap().iter().filter(|(sequence, _)| *sequence >= oldest) {
             self.calls.client.send(response.clone(), Priority::Urgent);
         }
         if self.route.sequence < end {
-            self.calls.respond(self.route, Response::Missing);
+            self.calls.respond(self.route, Response::Missing { round });
         }
     }
 }

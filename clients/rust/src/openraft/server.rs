@@ -162,12 +162,14 @@ impl<C: TypeConfig, M: RaftStateMachine<C, SnapshotData: SnapshotData>> Dispatch
                     pipeline.push(route.sequence, (request, entries, continues)).inspect_err(reject)?;
                 }
             }
-            Body::Probe(oldest) => {
+            Body::Probe { oldest, round } => {
                 let is_new = self.pipelines.get(&route.member).is_none_or(|latest| route.supersedes(latest.route));
                 match self.pipeline(route) {
-                    Some(pipeline) if pipeline.route.sequence >= oldest => pipeline.on_probe(oldest, route.sequence),
+                    Some(pipeline) if pipeline.route.sequence >= oldest => {
+                        pipeline.on_probe(oldest, route.sequence, round)
+                    }
                     None if is_new && oldest == 0 => {
-                        drop(calls.respond(Route { sequence: 0, ..route }, Response::Missing))
+                        drop(calls.respond(Route { sequence: 0, ..route }, Response::Missing { round }))
                     }
                     _ => drop(
                         calls.respond(route, Response::Failed("the node has restarted, or serves a later call".into())),

@@ -124,8 +124,12 @@ pub(super) enum Body<C: TypeConfig> {
         request: AppendEntriesRequest<C>,
         continues: bool,
     },
-    /// Asks again for the responses from the given sequence number on. Raft does not see it.
-    Probe(u64),
+    /// Asks again for the responses from the sequence number `oldest` on. Raft does not see it.
+    Probe {
+        oldest: u64,
+        /// How often the sender has repeated its appends.
+        round: u64,
+    },
     Heartbeat(AppendEntriesRequest<C>),
     Vote(VoteRequest<C>),
     PreVote(VoteRequest<C>),
@@ -145,8 +149,10 @@ pub(super) enum Response<C: TypeConfig> {
         result: StreamAppendResult<C>,
         hint: Option<Vec<LogIdOf<C>>>,
     },
-    /// The append with this response's sequence number has not arrived.
-    Missing,
+    /// The append with this response's sequence number had not arrived before a probe of this round.
+    Missing {
+        round: u64,
+    },
     Vote(VoteResponse<C>),
     PreVote(VoteResponse<C>),
     Transfer(TransferLeaderResponse<C>),
@@ -190,7 +196,7 @@ impl Raftpb {
         };
         match body {
             Body::Append { request, .. } => append(MSG_APP, request),
-            Body::Probe(_) => Raftpb::without_term(MSG_APP, false),
+            Body::Probe { .. } => Raftpb::without_term(MSG_APP, false),
             Body::Heartbeat(request) => {
                 let message = append(MSG_HEARTBEAT, request);
                 // WIRE: a heartbeat's commit index is capped at the follower's match index.
@@ -229,7 +235,7 @@ impl Raftpb {
                     },
                 }
             }
-            Response::Missing => Raftpb::without_term(MSG_APP_RESP, true),
+            Response::Missing { .. } => Raftpb::without_term(MSG_APP_RESP, true),
             Response::Vote(response) => new(MSG_VOTE_RESP, &response.vote, None, !response.vote_granted),
             Response::PreVote(response) => new(MSG_PRE_VOTE_RESP, &response.vote, None, !response.vote_granted),
             Response::Transfer(result) => Raftpb::without_term(MSG_READ_INDEX_RESP, result.is_err()),
@@ -244,7 +250,7 @@ impl Raftpb {
 
 impl<C: TypeConfig> Body<C> {
     pub(super) fn priority(&self) -> Priority {
-        if matches!(self, Body::Append { .. } | Body::Probe(_) | Body::Forward) {
+        if matches!(self, Body::Append { .. } | Body::Probe { .. } | Body::Forward) {
             Priority::Bulk
         } else {
             Priority::Urgent

@@ -70,6 +70,25 @@ async fn pipelines_appends_despite_loss_and_reordering() {
 
 #[tokio::test]
 #[ignore = "run by RustClientIT"]
+async fn repeats_window_once_when_several_probes_report_the_same_loss() {
+    const APPENDS: u64 = 250;
+    let [a, b] = start().await;
+    let mut connection = a.connect(&b).await;
+    let loss = json!({"action": "drop", "types": ["MsgApp"], "limit": 1});
+    a.sidecar.set_faults(json!([loss, {"action": "delay", "types": ["MsgApp"], "delay": "2s"}])).await;
+
+    let requests: Vec<_> = (0..APPENDS).map(|index| append(&a, index)).collect();
+    let results = connection.stream_append(stream::iter(requests), RPCOption::new(FOREVER)).await.unwrap();
+    assert_eq!(soon(results.try_collect::<Vec<_>>()).await.unwrap().len() as u64, APPENDS);
+
+    // The count includes the probes.
+    let faults = a.sidecar.get("/v1/faults").await;
+    let sent: u64 = faults["rules"][1]["matched"].to_string().trim_matches('"').parse().unwrap();
+    assert!((APPENDS..3 * APPENDS).contains(&sent), "{faults}");
+}
+
+#[tokio::test]
+#[ignore = "run by RustClientIT"]
 async fn states_and_names_peer_before_first_call() {
     let [a] = start::<Advanced, 1>().await;
 
