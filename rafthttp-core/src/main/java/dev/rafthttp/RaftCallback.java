@@ -9,7 +9,7 @@ import java.util.concurrent.CompletionStage;
  * <p>The transport calls these methods concurrently on its own threads, without holding a lock, and never from within
  * {@link RaftTransport#send}. They may call the transport, including {@code close} and {@code removePeer}. They must
  * not block, because a few threads serve all peers. If your Raft library blocks, call it on an executor and return the
- * task's stage.
+ * task's stage. The transport clears an interrupt flag that a method sets on one of these threads.
  *
  * <p>Only {@link #process} is required. A node that changes its membership or sends snapshots also needs the other
  * methods.

@@ -170,7 +170,7 @@ public interface RaftTransport extends AutoCloseable {
 
     /**
      * Closes all streams and releases all threads, sockets and buffers within the close timeout. Queued messages are
-     * dropped and counted. Idempotent.
+     * dropped and counted. Idempotent. An interrupt does not shorten the wait, and the interrupt flag is preserved.
      *
      * <p>Callbacks and listeners may call this method. On a transport thread it starts the shutdown and returns
      * immediately, so a few more callbacks may follow.

@@ -10,6 +10,7 @@ import dev.rafthttp.internal.server.RaftServlets;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.internal.snapshot.Uploads;
+import dev.rafthttp.internal.util.Interrupts;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.List;
@@ -111,9 +112,9 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
             if (!server.boundUrls().isEmpty()) {
                 checkListener(server.boundUrls(), peers().advertisedUrls());
             }
-            uploads.ifPresent(Uploads::start);
+            Interrupts.deferDuring(() -> uploads.ifPresent(Uploads::start));
             super.start();
-            server.start();
+            Interrupts.deferDuring(server::start);
             runtime.checkExecutor();
         } catch (Throwable e) {
             close();

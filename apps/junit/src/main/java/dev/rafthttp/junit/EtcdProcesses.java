@@ -1,5 +1,6 @@
 package dev.rafthttp.junit;
 
+import dev.rafthttp.internal.util.Interrupts;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,11 +43,11 @@ final class EtcdProcesses {
     }
 
     /** Stops all members and waits for them to exit, so that their directories can be deleted. */
-    void stop() throws InterruptedException {
+    void stop() {
         processes.forEach(Process::destroy);
         for (Process process : processes) {
-            if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
-                process.destroyForcibly().waitFor();
+            if (!Interrupts.awaitUninterruptibly(TimeUnit.SECONDS.toMillis(STOP_SECONDS), process::waitFor)) {
+                process.destroyForcibly().onExit().join();
             }
         }
     }

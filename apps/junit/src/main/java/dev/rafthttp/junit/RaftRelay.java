@@ -334,7 +334,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     }
 
     @Override
-    public void afterAll(ExtensionContext context) throws InterruptedException {
+    public void afterAll(ExtensionContext context) {
         etcd.stop();
         relay.close();
         if (!IO.delete(stateDir)) {

@@ -88,10 +88,22 @@ class RaftRelayTest {
     }
 
     @AfterAll
-    static void stop() throws InterruptedException {
+    static void stop() throws Exception {
         A.close();
         B.close();
         RELAY.afterAll(context(null));
+    }
+
+    @Test
+    void shouldPreserveFlagWhenStartedAndStoppedOnInterruptedThread() throws Exception {
+        RaftRelay relay = RaftRelay.between("c");
+        Thread.currentThread().interrupt();
+        try {
+            relay.beforeAll(context(null));
+            relay.afterAll(context(null));
+        } finally {
+            assertThat(Thread.interrupted()).isTrue();
+        }
     }
 
     /** Returns the context of a finished test. A null failure means that the test passed. */

@@ -13,6 +13,7 @@ import dev.rafthttp.admin.nemesis.Nemesis;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
+import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.discovery.MemberListClient;
 import dev.rafthttp.relay.proxy.MemberProxies;
@@ -147,6 +148,10 @@ public final class Relay implements Service {
      */
     @Override
     public void start() {
+        Interrupts.deferDuring(this::startComponents);
+    }
+
+    private void startComponents() {
         api.bind();
         threads.start();
         membership.start();
@@ -219,6 +224,10 @@ public final class Relay implements Service {
 
     @Override
     public void close() {
+        Interrupts.runUninterruptibly("close-relay", this::closeComponents);
+    }
+
+    private void closeComponents() {
         watcher.ifPresent(MembershipWatcher::close);
         membership.close();
         // Close the API first. Otherwise, closing the proxies would publish an event for every lane.

@@ -15,6 +15,7 @@ import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
+import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.sidecar.events.NodeEvents;
@@ -187,6 +188,10 @@ public final class Sidecar implements Service {
      */
     @Override
     public void start() {
+        Interrupts.deferDuring(this::startComponents);
+    }
+
+    private void startComponents() {
         api.bind();
         LifeCycle.start(threads);
         LifeCycle.start(scheduler);
@@ -286,6 +291,10 @@ public final class Sidecar implements Service {
 
     /** Closes all components at once. To the node, this looks like a crash. */
     public void kill() {
+        Interrupts.runUninterruptibly("close-sidecar", this::closeComponents);
+    }
+
+    private void closeComponents() {
         api.close();
         transport.close();
         LifeCycle.stop(scheduler);

@@ -8,6 +8,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -342,6 +343,8 @@ final class ClientSession {
             }
         } catch (Exception e) {
             logRejection(envelope, e);
+        } finally {
+            Interrupts.clear();
         }
     }
 

@@ -1,27 +1,20 @@
 package dev.rafthttp.sidecarclient;
 
+import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsMaterial;
+import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.internal.net.UrlHost;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.URI;
 import java.net.UnixDomainSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.util.Arrays;
 import java.util.List;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /** The address of a sidecar, and the credentials for connecting to it. */
@@ -63,7 +56,10 @@ record Endpoint(
     String upgradeRequest() throws IOException {
         return "GET /v1/session HTTP/1.1\r\nHost: " + (url.getAuthority() == null ? "localhost" : url.getAuthority())
                 + "\r\nConnection: Upgrade\r\nUpgrade: rafthttp-session\r\n"
-                + (token == null ? "" : "Authorization: Bearer " + checkToken(token.load()) + "\r\n") + "\r\n";
+                + (token == null
+                        ? ""
+                        : "Authorization: Bearer " + checkToken(Interrupts.callUserCode(token::load)) + "\r\n")
+                + "\r\n";
     }
 
     static String checkToken(String text) throws IOException {

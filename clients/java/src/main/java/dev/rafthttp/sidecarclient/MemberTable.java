@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecarclient;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.session.Member;
 import dev.rafthttp.session.Membership;
 import dev.rafthttp.session.Result;
@@ -97,7 +98,8 @@ final class MemberTable {
     private void complete(long published, @Nullable RuntimeException failure) {
         for (Change next = changes.peek(); next != null && next.version <= published; next = changes.peek()) {
             changes.remove(next);
-            ClientSession.complete(next.result, failure);
+            CompletableFuture<Void> result = next.result;
+            Interrupts.runUserCode(() -> ClientSession.complete(result, failure));
         }
     }
 

@@ -4,6 +4,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.util.Arrays;
 import java.util.List;
@@ -45,7 +46,7 @@ final class Reports implements Executor {
 
     private void call(Runnable report) {
         try {
-            report.run();
+            Interrupts.runUserCode(report);
         } catch (RuntimeException e) {
             failureLog.warn("a report to the application failed", e);
         }

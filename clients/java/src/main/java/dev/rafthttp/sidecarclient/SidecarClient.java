@@ -14,6 +14,7 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -77,7 +78,7 @@ public final class SidecarClient implements AutoCloseable {
     private SidecarClient(Builder builder) {
         Endpoint endpoint = new Endpoint(builder.address, builder.token, builder.tls);
         ThreadFactory factory = task -> {
-            Thread thread = new Thread(task, "sidecar-client-" + builder.member);
+            Thread thread = new Thread(() -> Interrupts.runAsOwner(task), "sidecar-client-" + builder.member);
             thread.setDaemon(true);
             return thread;
         };
@@ -160,7 +161,7 @@ public final class SidecarClient implements AutoCloseable {
             try {
                 await(() -> false, backoff);
             } catch (InterruptedException e) {
-                // A callback interrupted this thread, which closed the channel. The next session is unaffected.
+                // Another thread interrupted this one, which closed the channel. The next session is unaffected.
                 LOG.debug("the session thread was interrupted", e);
             }
             backoff = backoff.multipliedBy(2);

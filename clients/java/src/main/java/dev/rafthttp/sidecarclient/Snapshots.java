@@ -13,6 +13,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.session.End;
@@ -160,6 +161,7 @@ final class Snapshots {
         long position = 0;
         while (!transfer.isDone()) {
             int count = data.read(position, buffer.clear());
+            Interrupts.clear();
             if (count < 0) {
                 connection.writeAndFlush(FromNode.newBuilder().setEnd(End.getDefaultInstance()));
                 return;
@@ -200,6 +202,8 @@ final class Snapshots {
             } catch (Exception e) {
                 session.checkSuspension();
                 rejection = e;
+            } finally {
+                Interrupts.clear();
             }
             String error = rejection == null ? "" : Failures.brief(Failures.cause(rejection));
             connection.writeAndFlush(
@@ -220,6 +224,7 @@ final class Snapshots {
         Envelope received;
         if (handler != null && !offer.getInline()) {
             received = handler.receive(snapshot, data, data.size);
+            Interrupts.clear();
         } else if (data.size == 0) {
             received = snapshot;
         } else if (!snapshot.message().getSnapshot().getData().isEmpty()) {

@@ -104,6 +104,19 @@ class SidecarClientTest {
     }
 
     @Test
+    void shouldKeepSessionWhenUserCodeInterruptsItsThread() throws Exception {
+        raft.onProcess(message -> Thread.currentThread().interrupt());
+        Wire sidecar = connect();
+
+        for (MessageType type : List.of(MsgHeartbeat, MessageType.MsgProp, MsgHeartbeat, MessageType.MsgProp)) {
+            int before = raft.processed().size();
+            sidecar.deliver(message(type, 1));
+            await().until(() -> raft.processed().size() > before || !disconnects.isEmpty());
+            assertThat(disconnects).isEmpty();
+        }
+    }
+
+    @Test
     void shouldRepeatUnansweredMembershipInNextHello() throws Exception {
         CompletableFuture<Void> set =
                 client.setPeers(List.of(ClusterMember.voter(PEER, URLS)), List.of(new MemberId(0xc)));

@@ -1,5 +1,6 @@
 package dev.rafthttp.microraft;
 
+import dev.rafthttp.internal.util.Interrupts;
 import io.microraft.executor.RaftNodeExecutor;
 import io.microraft.lifecycle.RaftNodeLifecycleAware;
 import java.util.concurrent.ScheduledExecutorService;
@@ -26,11 +27,7 @@ record NodeExecutor(ScheduledExecutorService thread, Runnable terminated)
     /** Stops a dedicated thread after its due tasks have run, so that the caller can close the node's store. */
     void awaitExit() {
         thread.shutdown();
-        try {
-            thread.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Interrupts.awaitUninterruptibly(Long.MAX_VALUE, thread::awaitTermination);
     }
 
     @Override

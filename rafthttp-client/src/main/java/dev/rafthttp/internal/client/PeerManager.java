@@ -25,6 +25,7 @@ import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
 import dev.rafthttp.internal.snapshot.SnapshotSender;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.CloseDeadline;
+import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.Message;
@@ -82,7 +83,7 @@ public class PeerManager implements RaftTransport {
     /** Starts dialing. If this method fails, the caller must close the manager. */
     @Override
     public void start() {
-        peers.start();
+        Interrupts.deferDuring(peers::start);
     }
 
     @Override

@@ -11,6 +11,7 @@ import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
 import dev.rafthttp.internal.util.FatalErrors;
+import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
@@ -361,7 +362,9 @@ public final class PeerTable implements PeerRegistry {
      */
     private boolean isAllowed(MemberId id, List<URI> urls) {
         try {
-            return config.remotePolicy().map(policy -> policy.allows(id, urls)).orElseGet(() -> !removed.contains(id));
+            return config.remotePolicy()
+                    .map(policy -> Interrupts.callUserCode(() -> policy.allows(id, urls)))
+                    .orElseGet(() -> !removed.contains(id));
         } catch (RuntimeException | Error e) {
             FatalErrors.report(e);
             remoteLog.error("remote policy failed; rejecting member {}", id, e);

@@ -1,5 +1,7 @@
 package dev.rafthttp.internal.jetty;
 
+import dev.rafthttp.internal.util.Interrupts;
+
 /** Identifies the threads that run a transport's tasks. Closing the transport waits for these threads. Thread-safe. */
 final class OwnThreads {
     @SuppressWarnings(
@@ -13,7 +15,7 @@ final class OwnThreads {
             boolean before = marked.get();
             marked.set(true);
             try {
-                task.run();
+                Interrupts.runAsOwner(task);
             } finally {
                 marked.set(before);
             }

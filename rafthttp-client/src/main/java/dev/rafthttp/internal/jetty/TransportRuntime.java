@@ -13,6 +13,7 @@ import dev.rafthttp.internal.tls.TlsUsage;
 import dev.rafthttp.internal.util.CertificateNames;
 import dev.rafthttp.internal.util.CloseDeadline;
 import dev.rafthttp.internal.util.EventLoopThread;
+import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.spi.TransportListener;
@@ -206,7 +207,7 @@ public final class TransportRuntime implements AutoCloseable {
             closer.setDaemon(true);
             closer.start();
         } else {
-            steps.run();
+            Interrupts.deferDuring(steps);
         }
     }
 
@@ -236,6 +237,12 @@ public final class TransportRuntime implements AutoCloseable {
             return;
         }
         CloseDeadline left = closing();
+        Interrupts.runUninterruptibly("close-" + name(), () -> stopPool(left));
+        executor.awaitPending(left.leftMillis());
+        scheduler.close();
+    }
+
+    private void stopPool(CloseDeadline left) {
         // Stopping the pool lets pending callbacks finish. The pool waits for threads that are blocked in a Raft
         // callback, and then interrupts them.
         try {
@@ -246,7 +253,5 @@ public final class TransportRuntime implements AutoCloseable {
         } catch (Exception e) {
             LOG.warn("thread pool for member {} did not stop cleanly", config.memberId(), e);
         }
-        executor.awaitPending(left.leftMillis());
-        scheduler.close();
     }
 }

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.jetty;
 
 import dev.rafthttp.internal.util.FatalErrors;
+import dev.rafthttp.internal.util.Interrupts;
 import java.io.Closeable;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
@@ -58,12 +59,7 @@ final class TransportThreads implements Executor {
     boolean hasFreeThread(Duration timeout) {
         CountDownLatch started = new CountDownLatch(1);
         pool.execute(started::countDown);
-        try {
-            return started.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return true;
-        }
+        return Interrupts.awaitUninterruptibly(timeout.toMillis(), started::await);
     }
 
     /** Waits for the spare thread to finish its tasks. Must be called after the pool has stopped. */
@@ -73,12 +69,8 @@ final class TransportThreads implements Executor {
         }
         CountDownLatch done = new CountDownLatch(1);
         spare.execute(done::countDown);
-        try {
-            if (!done.await(millis, TimeUnit.MILLISECONDS)) {
-                LOG.warn("close timed out with callbacks still pending");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (!Interrupts.awaitUninterruptibly(millis, done::await)) {
+            LOG.warn("close timed out with callbacks still pending");
         }
     }
 

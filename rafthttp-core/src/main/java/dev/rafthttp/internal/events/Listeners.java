@@ -3,6 +3,7 @@ package dev.rafthttp.internal.events;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
@@ -44,10 +45,13 @@ public final class Listeners implements TransportListener {
         Combined(Function<TransportListener, PeerListener> factory) {
             List<PeerListener> found = new ArrayList<>();
             for (TransportListener each : all) {
+                boolean wasInterrupted = Interrupts.isSet();
                 try {
                     found.add(Objects.requireNonNull(factory.apply(each), "the peer's listener is null"));
                 } catch (RuntimeException | Error e) {
                     failed(e);
+                } finally {
+                    Interrupts.restore(wasInterrupted);
                 }
             }
             listeners = found.toArray(PeerListener[]::new);
@@ -56,10 +60,13 @@ public final class Listeners implements TransportListener {
         @Override
         public void onEvent(PeerEvent event) {
             for (PeerListener each : listeners) {
+                boolean wasInterrupted = Interrupts.isSet();
                 try {
                     each.onEvent(event);
                 } catch (RuntimeException | Error e) {
                     failed(e);
+                } finally {
+                    Interrupts.restore(wasInterrupted);
                 }
             }
         }
@@ -67,12 +74,15 @@ public final class Listeners implements TransportListener {
         @Override
         public void onEvent(InternalEvent event) {
             for (PeerListener each : listeners) {
+                boolean wasInterrupted = Interrupts.isSet();
                 try {
                     if (each instanceof InternalListener internal) {
                         internal.onEvent(event);
                     }
                 } catch (RuntimeException | Error e) {
                     failed(e);
+                } finally {
+                    Interrupts.restore(wasInterrupted);
                 }
             }
         }
@@ -80,10 +90,13 @@ public final class Listeners implements TransportListener {
         @Override
         public void sent(Lane lane, MessageType type, int messages, long bytes) {
             for (PeerListener each : listeners) {
+                boolean wasInterrupted = Interrupts.isSet();
                 try {
                     each.sent(lane, type, messages, bytes);
                 } catch (RuntimeException | Error e) {
                     failed(e);
+                } finally {
+                    Interrupts.restore(wasInterrupted);
                 }
             }
         }
@@ -91,10 +104,13 @@ public final class Listeners implements TransportListener {
         @Override
         public void received(Lane lane, MessageType type, int messages, long bytes) {
             for (PeerListener each : listeners) {
+                boolean wasInterrupted = Interrupts.isSet();
                 try {
                     each.received(lane, type, messages, bytes);
                 } catch (RuntimeException | Error e) {
                     failed(e);
+                } finally {
+                    Interrupts.restore(wasInterrupted);
                 }
             }
         }

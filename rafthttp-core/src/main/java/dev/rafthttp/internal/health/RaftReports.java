@@ -15,6 +15,7 @@ import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
+import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Scheduler;
@@ -130,7 +131,7 @@ public final class RaftReports {
 
     private static void run(String description, Runnable report) {
         try {
-            report.run();
+            Interrupts.runUserCode(report);
         } catch (RuntimeException | Error e) {
             LOG.error("Raft callback failed while reporting that {}", description, e);
             FatalErrors.report(e);

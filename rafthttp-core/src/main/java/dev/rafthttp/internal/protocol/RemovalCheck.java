@@ -3,6 +3,7 @@ package dev.rafthttp.internal.protocol;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.util.FatalErrors;
+import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.util.function.Predicate;
 
@@ -20,12 +21,15 @@ public final class RemovalCheck implements Predicate<MemberId> {
 
     @Override
     public boolean test(MemberId id) {
+        boolean wasInterrupted = Interrupts.isSet();
         try {
             return raft.isIdRemoved(id);
         } catch (RuntimeException | Error e) {
             FatalErrors.report(e);
             log.error("isIdRemoved failed for member {}; assuming the member has not been removed", id, e);
             return false;
+        } finally {
+            Interrupts.restore(wasInterrupted);
         }
     }
 }

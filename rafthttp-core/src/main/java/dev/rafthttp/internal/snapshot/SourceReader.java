@@ -2,6 +2,7 @@ package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import java.io.EOFException;
 import java.io.IOException;
@@ -42,7 +43,7 @@ final class SourceReader {
         this.tasks = new LimitedExecutor(executor, 1);
         this.onFailure = onFailure;
         try {
-            size = Math.max(0, source.size());
+            size = Math.max(0, Interrupts.callUserCode(source::size));
         } catch (RuntimeException | Error e) {
             sizeFailure = new IOException("cannot read snapshot size: " + Failures.brief(e), e);
         }
@@ -87,7 +88,7 @@ final class SourceReader {
         if (isClosed) {
             throw new IOException("the snapshot source has been closed");
         }
-        return source.read(position, target);
+        return Interrupts.callUserCode(() -> source.read(position, target));
     }
 
     /** Closes the source, which should unblock a pending read. Runs {@code then} once that read has returned. */

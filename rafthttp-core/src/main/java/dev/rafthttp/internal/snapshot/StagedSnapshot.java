@@ -7,6 +7,7 @@ import dev.rafthttp.internal.peer.common.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.receive.Inbox;
 import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.io.InputStream;
@@ -143,7 +144,8 @@ public final class StagedSnapshot {
                 return node.processFile(snapshot, source(this::discard), inline);
             }
             return Objects.requireNonNull(
-                    receiver.receive(snapshot, file, stored -> process(inbox, recipient, stored)),
+                    Interrupts.callUserCode(
+                            () -> receiver.receive(snapshot, file, stored -> process(inbox, recipient, stored))),
                     "SnapshotReceiver.receive returned null");
         } catch (IOException e) {
             return CompletableFuture.failedStage(SnapshotRejectedException.notSaved(e));
@@ -155,7 +157,8 @@ public final class StagedSnapshot {
     /** Passes the message to Raft. The node may have detached while the receiver was storing the data. */
     private static CompletionStage<Void> process(Inbox inbox, Recipient recipient, Envelope snapshot) {
         try {
-            return inbox.requireNode(recipient, snapshot).processSnapshot(snapshot);
+            return Interrupts.callUserCode(
+                    () -> inbox.requireNode(recipient, snapshot).processSnapshot(snapshot));
         } catch (Exception | Error e) {
             return CompletableFuture.failedStage(e);
         }

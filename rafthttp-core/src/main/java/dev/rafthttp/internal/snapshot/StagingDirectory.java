@@ -4,6 +4,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
+import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
@@ -64,6 +65,10 @@ public final class StagingDirectory {
         this.receiver = receiver;
     }
 
+    private Path root() {
+        return Interrupts.callUserCode(receiver::directory);
+    }
+
     /** Returns a new temporary file, which the caller must discard. Does not block. */
     public StagedSnapshot stage() {
         return new StagedSnapshot(this, receiver);
@@ -77,12 +82,12 @@ public final class StagingDirectory {
         String name = LongStream.of(sender.value(), offer.group(), offer.term(), offer.index())
                 .mapToObj(HexFormat.of()::toHexDigits)
                 .collect(Collectors.joining("-", PREFIX, ".part"));
-        return receiver.directory().resolve(name);
+        return root().resolve(name);
     }
 
     /** Returns a new temporary path and marks it as in use. Uploads never resume from temporary files. */
     Path newTemporary() {
-        Path file = receiver.directory().resolve(PREFIX + UUID.randomUUID() + TEMPORARY_SUFFIX);
+        Path file = root().resolve(PREFIX + UUID.randomUUID() + TEMPORARY_SUFFIX);
         acquire(file);
         return file;
     }
@@ -120,11 +125,10 @@ public final class StagingDirectory {
 
     /** Deletes expired partial files, and temporary files left by a crash. */
     void deleteExpired(Instant now) throws IOException {
-        if (Files.notExists(receiver.directory())) {
+        if (Files.notExists(root())) {
             return;
         }
-        try (DirectoryStream<Path> files =
-                Files.newDirectoryStream(receiver.directory(), PREFIX + "*" + TEMPORARY_SUFFIX)) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(root(), PREFIX + "*" + TEMPORARY_SUFFIX)) {
             for (Path file : files) {
                 deleteIfUnused(file);
             }
@@ -154,16 +158,16 @@ public final class StagingDirectory {
      *     in that case
      */
     long reserve(long bytes) throws IOException {
-        SafeFiles.createDirectories(receiver.directory());
+        SafeFiles.createDirectories(root());
         long needed = bytes < 0 ? Long.MAX_VALUE : bytes;
-        long free = receiver.freeBytes();
+        long free = Interrupts.callUserCode(receiver::freeBytes);
         if (free < needed) {
             List<Unused> files = unused();
             long reclaimable = files.stream().mapToLong(Unused::bytes).sum();
             boolean isEnough = free + reclaimable >= needed;
             for (Iterator<Unused> oldest = files.iterator(); isEnough && free < needed && oldest.hasNext(); ) {
                 deleteIfUnused(oldest.next().path);
-                free = receiver.freeBytes();
+                free = Interrupts.callUserCode(receiver::freeBytes);
             }
             if (free < needed) {
                 throw new SnapshotRejectedException(
@@ -178,10 +182,10 @@ public final class StagingDirectory {
     /** Returns the unused partial files, oldest first. */
     private List<Unused> unused() throws IOException {
         List<Unused> unused = new ArrayList<>();
-        if (Files.notExists(receiver.directory())) {
+        if (Files.notExists(root())) {
             return unused;
         }
-        SafeFiles.list(receiver.directory()).forEach((file, attributes) -> {
+        SafeFiles.list(root()).forEach((file, attributes) -> {
             Matcher name = PARTIAL.matcher(file.getFileName().toString());
             if (name.matches() && !isInUse(file)) {
                 unused.add(new Unused(

@@ -53,12 +53,11 @@ public final class CloseDeadline {
         stopper.setDaemon(true);
         stopper.start();
         long millis = partMillis();
-        try {
-            stopper.join(millis);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        if (stopper.isAlive()) {
+        boolean stopped = Interrupts.awaitUninterruptibly(millis, (timeout, unit) -> {
+            unit.timedJoin(stopper, timeout);
+            return !stopper.isAlive();
+        });
+        if (!stopped) {
             LOG.warn("{} is still closing after {} ms", name, millis);
         }
     }

@@ -44,7 +44,7 @@ public final class LimitedExecutor implements Executor {
     private void work() {
         for (Runnable task = next(); task != null; task = next()) {
             try {
-                task.run();
+                Interrupts.runUserCode(task);
             } catch (RuntimeException | Error e) {
                 FatalErrors.report(e);
                 LOG.error("unexpected error in a task", e);

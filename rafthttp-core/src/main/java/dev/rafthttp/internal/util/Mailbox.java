@@ -82,7 +82,7 @@ public final class Mailbox implements Executor {
 
     private static void handle(Runnable event) {
         try {
-            event.run();
+            Interrupts.runUserCode(event);
         } catch (Throwable e) {
             // Do not rethrow, because the current thread may be an unrelated caller that did not post the failed event.
             FatalErrors.report(e);

@@ -82,7 +82,7 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
     private void run(Runnable task) {
         try {
             if (!closed) {
-                task.run();
+                Interrupts.runAsOwner(task);
             }
         } catch (RuntimeException | Error e) {
             FatalErrors.report(e);

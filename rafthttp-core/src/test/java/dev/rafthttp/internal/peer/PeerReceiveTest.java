@@ -165,7 +165,7 @@ class PeerReceiveTest {
         });
         receiver.receive(frames(proposal(1), proposal(2)));
 
-        assertThat(Thread.interrupted()).isTrue();
+        assertThat(Thread.interrupted()).isFalse();
         bench.settle();
 
         assertThat(bench.processed()).containsExactly("MsgProp 2");

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.LogText;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.server.Handler;
@@ -39,18 +40,18 @@ final class InFlightPosts extends Handler.Wrapper {
         notifyAll();
     }
 
-    /** Waits until all responses are written, the timeout expires, or the thread is interrupted. */
+    /** Waits until all responses are written or the timeout expires. */
     synchronized void await(long millis) {
-        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
-        try {
-            while (count > 0 && end - System.nanoTime() > 0) {
-                TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
-            }
-            if (count > 0) {
-                LOG.warn("aborting {} still in flight after {} ms", LogText.count(count, "POST request"), millis);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (!Interrupts.awaitUninterruptibly(millis, this::awaitNone)) {
+            LOG.warn("aborting {} still in flight after {} ms", LogText.count(count, "POST request"), millis);
         }
+    }
+
+    private synchronized boolean awaitNone(long timeout, TimeUnit unit) throws InterruptedException {
+        long end = System.nanoTime() + unit.toNanos(timeout);
+        while (count > 0 && end - System.nanoTime() > 0) {
+            TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
+        }
+        return count == 0;
     }
 }

@@ -204,9 +204,6 @@ final class MessagePost implements ContentReader.Sink {
             return peer.inbox().deliverPost(recipient, message);
         } catch (NodeDetachedException e) {
             throw new RejectedException(RejectionReason.NODE_DETACHED, String.valueOf(e.getMessage()), e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw rejection(message, e);
         } catch (Exception e) {
             throw rejection(message, e);
         }

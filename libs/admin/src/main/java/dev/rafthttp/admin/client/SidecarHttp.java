@@ -3,6 +3,7 @@ package dev.rafthttp.admin.client;
 import dev.rafthttp.admin.config.SidecarAddress;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.Interrupts;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -86,6 +87,10 @@ public final class SidecarHttp implements AutoCloseable {
 
     /** Starts the client's threads. */
     public void start() {
+        Interrupts.deferDuring(this::startClient);
+    }
+
+    private void startClient() {
         try {
             http.start();
         } catch (Exception e) {
@@ -144,6 +149,10 @@ public final class SidecarHttp implements AutoCloseable {
 
     @Override
     public void close() {
+        Interrupts.runUninterruptibly("close-http-client", this::stopClient);
+    }
+
+    private void stopClient() {
         try {
             http.stop();
         } catch (Exception e) {

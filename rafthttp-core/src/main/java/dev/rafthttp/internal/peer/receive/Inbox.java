@@ -17,6 +17,7 @@ import dev.rafthttp.internal.protocol.RemovalCheck;
 import dev.rafthttp.internal.queue.GroupDispatcher;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
+import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -169,6 +170,8 @@ public final class Inbox {
             accepted = requireStage(node.process(envelope));
         } catch (Exception | Error e) {
             return failed(recipient, lane, type, e);
+        } finally {
+            Interrupts.clear();
         }
         return Stages.isDone(accepted)
                 ? RaftCallback.ACCEPTED
@@ -184,9 +187,6 @@ public final class Inbox {
         if (failure instanceof Error error && FatalErrors.isFatal(error)) {
             FatalErrors.report(error);
             throw error;
-        }
-        if (failure instanceof InterruptedException) {
-            Thread.currentThread().interrupt();
         }
         // Do not count the failure if the Raft node has detached. In that case, the node fails the pending messages
         // and counts them itself.
@@ -271,6 +271,8 @@ public final class Inbox {
         } catch (Exception | Error e) {
             postFailed(m, e);
             throw e;
+        } finally {
+            Interrupts.clear();
         }
     }
 
