@@ -371,6 +371,17 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         return queue.hold(envelope);
     }
 
+    /** Suspends delivery from the envelope's flow, and returns the action that resumes it. Run that action once. */
+    public Runnable suspend(Envelope envelope) {
+        Flow flow = hold(envelope);
+        return () -> resume(flow);
+    }
+
+    /** Returns whether a message is queued in a flow that is not suspended. */
+    public synchronized boolean hasReadyMessage() {
+        return queue.hasReadyFlow();
+    }
+
     /** Resumes a held flow, and returns whether it has messages. */
     synchronized boolean resume(Flow flow) {
         queue.resume(flow);

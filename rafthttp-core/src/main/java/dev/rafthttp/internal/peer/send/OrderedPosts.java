@@ -3,15 +3,20 @@ package dev.rafthttp.internal.peer.send;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
+import dev.rafthttp.internal.peer.common.Incarnation;
 import dev.rafthttp.internal.peer.common.PeerEvents;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.util.Mailbox;
+import dev.rafthttp.internal.util.Stages;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Posts the messages of a push peer's msgapp lane while that lane has no stream. Raft rejects a MsgApp that overtakes
  * another, and resends the whole window. The messages therefore stay in the lane's queue, and move to the {@link
- * Pipeline} one at a time. The lane writes none to a stream while a post is pending.
+ * Pipeline} one at a time. While a post is pending, its flow in that queue is suspended, so a stream that attaches
+ * meanwhile carries only the messages of other groups.
  *
  * <p>The mailbox of the lane and the pipeline owns the state.
  */
@@ -19,7 +24,26 @@ public final class OrderedPosts {
     private final Pipeline pipeline;
     private final Mailbox mailbox;
     private final PeerEvents events;
-    private boolean isPending;
+
+    /** Completes when the pending post has ended or was dropped. Null if no post is pending. */
+    private @Nullable CompletionStage<Void> pending;
+
+    /** Receives a pending post's events in the mailbox, and decides whether the lane's queue is kept. */
+    interface Listener {
+        /**
+         * Called when the incarnation that the post addresses has stopped or was replaced.
+         *
+         * @param successor the new incarnation, or null if the peer could not be reached
+         */
+        void addresseeLost(@Nullable Incarnation successor);
+
+        /**
+         * Called when the lane may continue.
+         *
+         * @param hasPipelineFailed whether the pipeline has discarded its own queue since the post was submitted
+         */
+        void ended(boolean hasPipelineFailed);
+    }
 
     public OrderedPosts(Pipeline pipeline, Mailbox mailbox, PeerEvents events) {
         this.pipeline = pipeline;
@@ -29,16 +53,12 @@ public final class OrderedPosts {
 
     /** Returns whether a message has left the lane's queue, and its outcome is not known yet. */
     boolean isPending() {
-        return isPending;
+        return pending != null;
     }
 
-    /**
-     * Posts the next queued message, unless a post is pending.
-     *
-     * @param resume run when the lane may continue
-     */
-    void postNext(MessageQueue queue, Runnable resume) {
-        MessageQueue.Dequeued dequeued = isPending ? null : queue.poll(0, true, null);
+    /** Posts the next queued message, unless a post is pending. */
+    void postNext(MessageQueue queue, Listener listener) {
+        MessageQueue.Dequeued dequeued = isPending() ? null : queue.poll(0, true, null);
         if (dequeued == null) {
             return;
         }
@@ -47,20 +67,30 @@ public final class OrderedPosts {
         if (envelope.group() != Envelope.NO_GROUP) {
             // The message was queued just as the lane was detached. Posts cannot name a group.
             events.dropped(Lane.MSGAPP, envelope, DropReason.UNREACHABLE);
-            resume.run();
+            listener.ended(false);
             return;
         }
-        isPending = true;
+        Runnable resumeFlow = queue.suspend(envelope);
         long clears = pipeline.queue().clears();
-        pipeline.submit(new QueuedMessage(envelope))
-                .thenRun(() -> mailbox.execute(() -> {
-                    isPending = false;
-                    if (pipeline.queue().clears() != clears) {
-                        // The peer is unavailable or has restarted.
-                        queue.clear(DropReason.STREAM_LOST);
-                    }
-                    resume.run();
-                }));
+        pipeline.onAddresseeLost(() -> {
+            if (isPending()) {
+                listener.addresseeLost(pipeline.addressee());
+            }
+        });
+        pending = pipeline.submit(new QueuedMessage(envelope));
+        pending.thenRun(() -> mailbox.execute(() -> {
+            pending = null;
+            resumeFlow.run();
+            listener.ended(pipeline.queue().clears() != clears);
+        }));
+    }
+
+    /** Fails the pending post, even if it is still queued behind other posts that get no response. */
+    void timeOut(Throwable cause) {
+        if (pending != null && !Stages.isDone(pending) && !pipeline.abortAppend(cause)) {
+            // The failure of a post in flight discards this queue as well.
+            pipeline.queue().clear(DropReason.STREAM_LOST);
+        }
     }
 
     /** Aborts the pending post, if it has started. */

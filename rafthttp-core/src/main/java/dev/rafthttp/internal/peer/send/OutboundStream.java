@@ -313,7 +313,7 @@ public final class OutboundStream {
     }
 
     /** Encodes a link heartbeat if one is due. */
-    void addHeartbeatIfDue() {
+    private void addHeartbeatIfDue() {
         if (heartbeatDue) {
             heartbeatDue = false;
             hasSentSinceHeartbeat = bufferedMessages > 0;

@@ -59,6 +59,7 @@ public final class Pipeline {
     /** The incarnation to which the queued messages were sent, or null if it is unknown. Written in the mailbox. */
     private volatile @Nullable Incarnation addressee;
 
+    private Runnable onAddresseeLost = () -> {};
     private int bulkInFlight;
 
     /** Aborts the latest post of a MsgApp; null once that post has ended. */
@@ -107,11 +108,18 @@ public final class Pipeline {
         return ended;
     }
 
-    /** Aborts the latest post of a MsgApp, if it is in flight. Call in the mailbox. */
-    void abortAppend(Throwable cause) {
-        if (appendAborted != null) {
-            appendAborted.complete(cause);
+    /** Aborts the latest post of a MsgApp. Returns false if it is not in flight. Call in the mailbox. */
+    boolean abortAppend(Throwable cause) {
+        if (appendAborted == null) {
+            return false;
         }
+        appendAborted.complete(cause);
+        return true;
+    }
+
+    /** Sets the action to run when the known incarnation has stopped or was replaced. Call in the mailbox. */
+    void onAddresseeLost(Runnable action) {
+        onAddresseeLost = action;
     }
 
     public @Nullable Incarnation addressee() {
@@ -125,10 +133,12 @@ public final class Pipeline {
             if (next != null && next.precedes(addressee)) {
                 return;
             }
-            if (addressee != null && !addressee.equals(next)) {
-                queue.clear(DropReason.STREAM_LOST);
-            }
+            Incarnation previous = addressee;
             addressee = next;
+            if (previous != null && !previous.equals(next)) {
+                queue.clear(DropReason.STREAM_LOST);
+                onAddresseeLost.run();
+            }
         });
     }
 

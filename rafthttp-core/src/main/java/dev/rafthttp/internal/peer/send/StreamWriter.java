@@ -215,7 +215,7 @@ public final class StreamWriter {
         }
         consecutiveWrites = 0;
         if (phase == Phase.DETACHED && posts != null) {
-            posts.postNext(queue, flusher::signal);
+            posts.postNext(queue, new PostEvents());
         } else if (phase == Phase.DETACHED) {
             dropQueued();
         }
@@ -223,13 +223,7 @@ public final class StreamWriter {
     }
 
     private boolean writeNext(OutboundStream stream) {
-        if (!stream.hasPiece() && !stream.isFinishing() && posts != null && posts.isPending()) {
-            // The queued messages must not overtake the post.
-            stream.addHeartbeatIfDue();
-            if (!stream.hasPiece()) {
-                return false;
-            }
-        } else if (!stream.hasPiece()) {
+        if (!stream.hasPiece()) {
             if (stream.isFinishing()) {
                 // Further messages wait for the next stream, as they do during a dial.
                 phase = Phase.CONNECTING;
@@ -252,7 +246,7 @@ public final class StreamWriter {
                 inFlight = stream.inFlight();
             }
             if (!stream.hasPiece()) {
-                if (queue.messages() > 0) {
+                if (queue.messages() > 0 && queue.hasReadyMessage()) {
                     // All dequeued messages were dropped, so continue with the next ones.
                     flusher.signal();
                 }
@@ -349,6 +343,30 @@ public final class StreamWriter {
         public void droppedByPeer(List<Long> groups) {
             queue.markStalled(events.peer(), groups, lane);
             groups.forEach(group -> events.emit(new InternalEvent.DroppedByPeer(group)));
+        }
+    }
+
+    /** Handles a pending post's events. Messages that are queued for a stream do not depend on the post's outcome. */
+    private final class PostEvents implements OrderedPosts.Listener {
+
+        @Override
+        public void addresseeLost(@Nullable Incarnation successor) {
+            if (!isQueueForStream() || (successor != null && !successor.equals(addressee))) {
+                queue.clear(DropReason.STREAM_LOST);
+            }
+        }
+
+        @Override
+        public void ended(boolean hasPipelineFailed) {
+            if (hasPipelineFailed && !isQueueForStream()) {
+                dropQueued();
+            }
+            flusher.signal();
+        }
+
+        /** Returns whether a stream is attached or is being renewed. */
+        private boolean isQueueForStream() {
+            return current != null || addressee != null;
         }
     }
 
@@ -457,7 +475,7 @@ public final class StreamWriter {
         });
     }
 
-    /** Limits how long a stream waits for a post, whose connection may have been lost in an outage that has ended. */
+    /** Limits how long appends wait for a post, whose connection may have been lost in an outage that has ended. */
     private void abortLatePost(long nowNanos) {
         if (posts == null || !posts.isPending()) {
             return;
@@ -466,7 +484,7 @@ public final class StreamWriter {
                 .detector()
                 .dialNanos(config.timers().dialTimeout().toNanos());
         if (nowNanos - attachedNanos >= limit) {
-            posts.abort(new PeerUnreachableException(
+            posts.timeOut(new PeerUnreachableException(
                     "no response within " + limit / 1_000_000 + " ms after the msgapp stream opened"));
         }
     }
