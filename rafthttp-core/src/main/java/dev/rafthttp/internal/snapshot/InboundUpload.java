@@ -109,6 +109,9 @@ final class InboundUpload {
     private boolean isSyncing;
     private long lastRequestNanos;
 
+    /** Whether the sender canceled during completion. It does not repeat that request if the sync is slow. */
+    private boolean isCanceled;
+
     /** The snapshot that the node holds. A node that cannot be canceled holds it even after the upload has ended. */
     private @Nullable StagedSnapshot delivered;
 
@@ -196,6 +199,7 @@ final class InboundUpload {
                 abandon();
                 responder.accept(Status.DONE);
             } else if (phase != Phase.OPEN) {
+                isCanceled |= request instanceof Cancel;
                 hold(new HeldRequest(repeat, responder));
             } else if (request instanceof Offer offer) {
                 responder.accept(accept(offer));
@@ -379,6 +383,9 @@ final class InboundUpload {
         delivered = staged;
         meter.enter(State.WAITING);
         enter(Phase.WAITING);
+        if (isCanceled) {
+            abandon();
+        }
     }
 
     /**

@@ -186,9 +186,11 @@ final class SnapshotUpload implements SnapshotTransfer {
     @Override
     public void end(RaftTransportException cause) {
         post(() -> {
-            boolean isWaiting = state == State.WAITING;
+            // The node may hold the snapshot as soon as completion is requested. Until then, the receiver keeps the
+            // partial upload for a later attempt.
+            boolean mayBeDelivered = state != State.SENDING;
             fail(cause);
-            if (isWaiting) {
+            if (mayBeDelivered) {
                 // If this request is lost, the receiver ends the wait after its timeout.
                 request(new Cancel(id()), response -> {});
                 environment

@@ -343,6 +343,29 @@ class SnapshotUploadTest {
         assertThat(receiver.sender.status().snapshots()).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {0, 100, 2000})
+    void shouldEndReceiversWaitWhenCanceledDuringCompletion(long syncMillis) {
+        receiver.accepted = new CompletableFuture<>();
+        // The receiver's first task in this state syncs the file.
+        AtomicLong syncNanos = new AtomicLong(Duration.ofMillis(syncMillis).toNanos());
+        receiver.taskDelayNanos = () -> receiver.sender.status().snapshots().stream()
+                        .anyMatch(upload -> upload.state() == SnapshotProgress.State.COMPLETING)
+                ? syncNanos.getAndSet(0)
+                : 0;
+        List<Runnable> cancel = new ArrayList<>();
+        CompletableFuture<Void> canceled = send(1, cancelable(cancel::add));
+        receiver.pass(Duration.ofMillis(20));
+        assertThat(progress().state()).isEqualTo(SnapshotProgress.State.COMPLETING);
+        assertThat(receiver.received).hasSize(syncMillis == 0 ? 1 : 0);
+
+        cancel.get(0).run();
+        receiver.pass(ofSeconds(3));
+
+        assertFailed(canceled, "was canceled");
+        assertThat(receiver.sender.status().snapshots()).isEmpty();
+    }
+
     @Test
     void shouldNotOfferSnapshotAgainWhileWaitingForIt() {
         CompletableFuture<Void> accepted = new CompletableFuture<>();

@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -43,6 +44,7 @@ final class UploadFixture implements AutoCloseable {
     final List<ByteString> received = new ArrayList<>();
 
     CompletionStage<Void> accepted = RaftCallback.ACCEPTED;
+    LongSupplier taskDelayNanos = () -> 0;
     StagingDirectory directory;
     Uploads uploads;
 
@@ -52,7 +54,8 @@ final class UploadFixture implements AutoCloseable {
 
     UploadFixture(long quota, UnaryOperator<TestConfig> changes) {
         environment = member.environment(
-                config -> changes.apply(config.groups(true)), task -> member.scheduler.schedule(task, 0));
+                config -> changes.apply(config.groups(true)),
+                task -> member.scheduler.schedule(task, taskDelayNanos.getAsLong()));
         sender = newPeer();
         FileSystem memory = Jimfs.newFileSystem(Configuration.unix().toBuilder()
                 .setBlockSize(512)
