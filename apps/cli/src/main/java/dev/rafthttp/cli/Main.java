@@ -10,6 +10,7 @@ import dev.rafthttp.cli.options.Shutdown;
 import dev.rafthttp.cli.relay.RelayCommand;
 import dev.rafthttp.cli.sidecar.SidecarCommand;
 import dev.rafthttp.cli.sidecar.TestClusterCommand;
+import dev.rafthttp.cli.sidecar.WarmUp;
 import dev.rafthttp.cli.status.StatusCommand;
 import dev.rafthttp.cli.tap.TapCommand;
 import java.io.PrintStream;
@@ -59,12 +60,20 @@ public final class Main {
         CompletableFuture<Integer> status = new CompletableFuture<>();
         Shutdown.onSignal(stop::countDown, status);
         try {
-            status.complete(run(args, System.getenv(), System.out, System.err, stop));
+            status.complete(runWithWarmUp(args, stop));
         } finally {
             // If run() threw an exception, exit with an error status. Otherwise the status is already set.
             status.complete(CommandLine.ExitCode.SOFTWARE);
         }
         System.exit(status.join());
+    }
+
+    private static int runWithWarmUp(String[] args, CountDownLatch stop) {
+        try (WarmUp warmUp = new WarmUp()) {
+            warmUp.startFor(List.of(args));
+            List<Object> commands = commands(System.out, System.err, stop, warmUp);
+            return Commands.run(args, System.getenv(), System.out, System.err, commands);
+        }
     }
 
     /**
@@ -85,7 +94,7 @@ public final class Main {
     }
 
     /**
-     * Runs a command to completion and returns its exit status.
+     * Runs a command to completion, without a warm-up, and returns its exit status.
      *
      * @param stop counted down to stop a long-running command
      */
@@ -96,10 +105,14 @@ public final class Main {
 
     /** Returns all commands in the order shown by {@code --help}. */
     public static List<Object> commands(PrintStream out, PrintStream err, CountDownLatch stop) {
+        return commands(out, err, stop, new WarmUp());
+    }
+
+    private static List<Object> commands(PrintStream out, PrintStream err, CountDownLatch stop, WarmUp warmUp) {
         return List.of(
-                new SidecarCommand(stop),
+                new SidecarCommand(stop, warmUp),
                 new RelayCommand(stop),
-                new TestClusterCommand(out, err, stop),
+                new TestClusterCommand(out, err, stop, warmUp),
                 new AttachCommand(System.in, out, err, stop),
                 new StatusCommand(out),
                 new TapCommand(out, stop),

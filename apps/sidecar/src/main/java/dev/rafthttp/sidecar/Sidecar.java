@@ -36,6 +36,7 @@ import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
@@ -231,6 +232,11 @@ public final class Sidecar implements Service {
     @Override
     public boolean isAttached() {
         return node.attachment().isAttached();
+    }
+
+    /** Returns the URLs on which the started sidecar listens for peers. */
+    public List<URI> peerUrls() {
+        return transport.urls();
     }
 
     TransportStatus transportStatus() {

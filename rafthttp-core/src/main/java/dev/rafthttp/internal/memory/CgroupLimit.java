@@ -29,6 +29,12 @@ public final class CgroupLimit {
         }
     }
 
+    /** Checks this JVM's heap, even if it has been checked before. */
+    public static void recheckHeap() {
+        CHECKED.set(false);
+        checkHeap();
+    }
+
     /** @param root the directory that contains {@code proc} and {@code sys} */
     static void checkHeap(long heapBytes, Path root) {
         long limit;

@@ -46,6 +46,8 @@ public final class Logs {
      */
     private static final int FLUSH_MILLIS = 2000;
 
+    private static final ThreadGroup SILENT = new ThreadGroup("silent");
+
     /** The values of {@code --log-format}. */
     enum Format {
         TEXT,
@@ -71,10 +73,23 @@ public final class Logs {
         async.setQueueSize(QUEUE_LINES);
         async.setNeverBlock(true);
         async.setMaxFlushTime(FLUSH_MILLIS);
+        async.addFilter(new SilentThreads());
         async.addFilter(new JettyWarnings(System::nanoTime));
         async.addAppender(stderr(context, format));
         async.start();
         install(context, async, level);
+    }
+
+    /** Returns a thread whose log lines are discarded, as are those of all threads that descend from it. */
+    public static Thread newSilentThread(String name, Runnable task) {
+        return new Thread(SILENT, task, name);
+    }
+
+    private static final class SilentThreads extends Filter<ILoggingEvent> {
+        @Override
+        public FilterReply decide(ILoggingEvent line) {
+            return SILENT.equals(Thread.currentThread().getThreadGroup()) ? FilterReply.DENY : FilterReply.NEUTRAL;
+        }
     }
 
     /** Flushes queued lines for up to two seconds and stops logging. Call this before the process exits. */
@@ -93,6 +108,7 @@ public final class Logs {
         console.setName("stderr");
         console.setTarget("System.err");
         console.setEncoder(encoder(context, format));
+        console.addFilter(new SilentThreads());
         console.start();
         return console;
     }

@@ -13,7 +13,7 @@ public abstract class ServiceCommand implements Callable<Integer> {
 
     private static final long POLL_MILLIS = 10;
 
-    private final CountDownLatch stop;
+    protected final CountDownLatch stop;
 
     /** @param stop counted down to stop the command */
     protected ServiceCommand(CountDownLatch stop) {
@@ -26,7 +26,7 @@ public abstract class ServiceCommand implements Callable<Integer> {
      * @param listeners collects the service's listen URLs
      * @throws OptionException if the options are invalid
      */
-    protected abstract Service create(ListenAddresses listeners);
+    protected abstract Service create(ListenAddresses listeners) throws InterruptedException;
 
     @Override
     public final Integer call() throws InterruptedException {

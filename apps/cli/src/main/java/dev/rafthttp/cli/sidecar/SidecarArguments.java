@@ -65,6 +65,8 @@ public final class SidecarArguments {
     @Mixin
     private final ExperimentOptions testing = new ExperimentOptions();
 
+    private Optional<PeerTls> parsedTls = Optional.empty();
+
     private static final class Member extends MemberOptions {
         @Option(
                 names = MEMBER_ID,
@@ -256,6 +258,7 @@ public final class SidecarArguments {
                 "--peer-dialect etcd",
                 cluster.dialect() == Dialect.ETCD);
         Optional<PeerTls> tls = tls(cluster);
+        parsedTls = tls;
         Optional<URI> proxy = transport.forwardProxy();
         boolean listensPlain = PeerTlsOptions.arePlain(cluster.self().listen());
         return transport.settings().with(builder -> {
@@ -263,6 +266,11 @@ public final class SidecarArguments {
             tls.ifPresent(listensPlain ? builder::dialTls : builder::tls);
             proxy.ifPresent(builder::forwardProxy);
         });
+    }
+
+    /** Returns the peer TLS settings that {@link #options} has validated. */
+    Optional<PeerTls> peerTls() {
+        return parsedTls;
     }
 
     private Optional<PeerTls> tls(SidecarOptions.Cluster cluster) {

@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
 
 /** {@code rafthttp sidecar}: runs the transport for one Raft node. */
 @Command(
-        name = "sidecar",
+        name = SidecarCommand.NAME,
         description = "Run the transport for one Raft node. The node can be written in any language and connects"
                 + " to the sidecar with a client or with rafthttp attach.",
         exitCodeList = {Commands.EXIT_0, Commands.EXIT_1, Commands.EXIT_2, Commands.EXIT_3})
@@ -27,6 +27,10 @@ import picocli.CommandLine.Mixin;
             --peer 1=http://127.0.0.1:2380 --peer 2=http://127.0.0.1:2390
         """)
 public final class SidecarCommand extends ServiceCommand {
+    static final String NAME = "sidecar";
+
+    private final WarmUp warmUp;
+
     @Mixin
     private final SidecarArguments arguments = new SidecarArguments();
 
@@ -35,13 +39,21 @@ public final class SidecarCommand extends ServiceCommand {
 
     /** @param stop counted down to stop the command */
     public SidecarCommand(CountDownLatch stop) {
+        this(stop, new WarmUp());
+    }
+
+    /** @param warmUp awaited before the sidecar starts */
+    public SidecarCommand(CountDownLatch stop, WarmUp warmUp) {
         super(stop);
+        this.warmUp = warmUp;
     }
 
     @Override
-    protected Service create(ListenAddresses listeners) {
+    protected Service create(ListenAddresses listeners) throws InterruptedException {
         SidecarOptions options = arguments.options(listeners);
         log.apply();
+        arguments.peerTls().ifPresent(warmUp::include);
+        warmUp.await(stop);
         return new Sidecar(options);
     }
 }

@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
 
 /** {@code rafthttp test-cluster}: runs the sidecars of a whole cluster for a test. */
 @Command(
-        name = "test-cluster",
+        name = TestClusterCommand.NAME,
         description = "Run the sidecars of a test cluster in one process, with fault injection, the safety checker and"
                 + " the nemesis. Prints their addresses as one line of JSON, and exits when its parent does.",
         exitCodeList = {
@@ -40,6 +40,8 @@ import picocli.CommandLine.Parameters;
         rafthttp test-cluster a b c
         """)
 public final class TestClusterCommand implements Callable<Integer> {
+    static final String NAME = "test-cluster";
+
     private static final String MEMBER = "MEMBER";
     private static final String PARENT = "--parent";
 
@@ -51,6 +53,7 @@ public final class TestClusterCommand implements Callable<Integer> {
     private final PrintStream out;
     private final PrintStream err;
     private final CountDownLatch stop;
+    private final WarmUp warmUp;
 
     @Mixin
     private final LogOptions log = new LogOptions();
@@ -71,10 +74,11 @@ public final class TestClusterCommand implements Callable<Integer> {
     private @Nullable Long parent;
 
     /** @param stop counted down to stop the command */
-    public TestClusterCommand(PrintStream out, PrintStream err, CountDownLatch stop) {
+    public TestClusterCommand(PrintStream out, PrintStream err, CountDownLatch stop, WarmUp warmUp) {
         this.out = out;
         this.err = err;
         this.stop = stop;
+        this.warmUp = warmUp;
     }
 
     @Override
@@ -85,6 +89,7 @@ public final class TestClusterCommand implements Callable<Integer> {
             throw OptionException.because(PARENT, parent, "has exited, or is not an ancestor of this process");
         }
         log.apply();
+        warmUp.await(stop);
         try (TestCluster running = new TestCluster(cluster, names, stop::countDown)) {
             running.start();
             out.println(Documents.line(Documents.object(running.description())));

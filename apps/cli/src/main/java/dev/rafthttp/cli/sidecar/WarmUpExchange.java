@@ -1,0 +1,192 @@
+package dev.rafthttp.cli.sidecar;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.ServerVersion;
+import dev.rafthttp.admin.config.ApiSettings;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.config.TransportSettings;
+import dev.rafthttp.cli.attach.SessionSocket;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.session.FromNode;
+import dev.rafthttp.session.Hello;
+import dev.rafthttp.session.Member;
+import dev.rafthttp.session.Membership;
+import dev.rafthttp.session.Ping;
+import dev.rafthttp.session.RaftMessage;
+import dev.rafthttp.session.ToNode;
+import dev.rafthttp.sidecar.Sidecar;
+import dev.rafthttp.sidecar.SidecarOptions;
+import dev.rafthttp.sidecar.session.SessionApi;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.URI;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import org.eclipse.jetty.util.IO;
+
+/**
+ * The {@link WarmUp} step in which two temporary sidecars exchange the messages of a join. They have none of the real
+ * member's settings, credentials or instruments. Their APIs are Unix sockets in a private directory, and their peer
+ * ports are on loopback. Confined to one thread.
+ */
+final class WarmUpExchange implements AutoCloseable {
+    private static final URI ANY_PORT = URI.create("http://127.0.0.1:0");
+    private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(500);
+
+    /** Too small for any snapshot. */
+    private static final long SNAPSHOT_QUOTA = 1;
+
+    /** The sidecar parses small and larger messages differently. */
+    private static final List<Integer> ENTRY_BYTES = List.of(4, 400);
+
+    /** A sidecar pings its node every second, so this limits the wait for a message to a few seconds. */
+    private static final int MAX_PINGS = 5;
+
+    private final SecureRandom random = new SecureRandom();
+    private final ClusterId cluster = new ClusterId(randomId());
+    private final Deque<AutoCloseable> resources = new ArrayDeque<>();
+    private final Path directory;
+
+    private record Node(long id, URI peerUrl, SessionSocket session) {}
+
+    private WarmUpExchange(Path parent) throws IOException {
+        directory = Files.createTempDirectory(parent.toAbsolutePath(), "rafthttp-");
+    }
+
+    /** @param parent the directory in which to create the temporary one */
+    static void run(Path parent) throws IOException {
+        try (WarmUpExchange exchange = new WarmUpExchange(parent)) {
+            exchange.join();
+        }
+    }
+
+    private long randomId() {
+        return random.nextLong(1, Long.MAX_VALUE);
+    }
+
+    private void join() throws IOException {
+        long leaderId = randomId();
+        long followerId = randomId();
+        Node leader = start("a", leaderId, followerId);
+        Node follower = start("b", followerId, leaderId);
+        // A new member responds to the leader before it learns the membership.
+        addPeer(leader, follower);
+        replicate(leader, follower);
+        addPeer(follower, leader);
+        replicate(leader, follower);
+    }
+
+    private Node start(String name, long id, long peer) throws IOException {
+        Path socket = directory.resolve(name + ".sock");
+        SidecarOptions.Self self = new SidecarOptions.Self(new MemberId(id), List.of(ANY_PORT), List.of());
+        Sidecar sidecar = new Sidecar(new SidecarOptions(
+                new SidecarOptions.Cluster(cluster, self, List.of(), Map.of(), Dialect.PUSH, ServerVersion.DEFAULT),
+                TransportSettings.DEFAULT.with(
+                        builder -> builder.remotePolicy((remote, urls) -> remote.value() == peer)),
+                ApiSettings.plain(URI.create("unix:" + socket.toUri().getRawPath())),
+                directory.resolve(name),
+                SNAPSHOT_QUOTA,
+                CLOSE_TIMEOUT,
+                new Experiment(true, true)));
+        resources.push(sidecar::kill);
+        if (Thread.currentThread().isInterrupted()) {
+            // Starting takes long, and would delay the exit after an invalid option.
+            throw new InterruptedIOException("aborted");
+        }
+        sidecar.start();
+
+        SessionSocket session = new SessionSocket(SocketChannel.open(UnixDomainSocketAddress.of(socket)));
+        resources.push(session);
+        session.writeHeaders("GET " + SessionApi.PATH + " HTTP/1.1", "Host: localhost\r\n");
+        session.readHeaders();
+        session.write(FromNode.newBuilder()
+                .setHello(Hello.newBuilder()
+                        .setMember(id)
+                        .setCluster(cluster.value())
+                        .setMerge(true)));
+        if (!session.read(ToNode.parser()).hasWelcome()) {
+            throw new IOException("the temporary sidecar rejected the session");
+        }
+        return new Node(id, sidecar.peerUrls().get(0), session);
+    }
+
+    private static void addPeer(Node node, Node peer) throws IOException {
+        Member.Builder member = Member.newBuilder().setId(peer.id).addUrls(peer.peerUrl.toString());
+        node.session.write(
+                FromNode.newBuilder().setMembership(Membership.newBuilder().addMembers(member)));
+    }
+
+    private static void replicate(Node leader, Node follower) throws IOException {
+        deliver(leader, follower, message(MessageType.MsgHeartbeat));
+        deliver(follower, leader, message(MessageType.MsgHeartbeatResp));
+        long index = 1;
+        for (int bytes : ENTRY_BYTES) {
+            Entry.Builder entry =
+                    Entry.newBuilder().setTerm(1).setIndex(index + 1).setData(ByteString.copyFrom(new byte[bytes]));
+            deliver(
+                    leader,
+                    follower,
+                    message(MessageType.MsgApp).setLogTerm(1).setIndex(index).addEntries(entry));
+            index++;
+            deliver(follower, leader, message(MessageType.MsgAppResp).setIndex(index));
+        }
+    }
+
+    private static Message.Builder message(MessageType type) {
+        return Message.newBuilder().setType(type).setTerm(1);
+    }
+
+    /** Sends a message until it arrives. On a busy machine, the first dial may time out and lose it. */
+    private static void deliver(Node from, Node to, Message.Builder message) throws IOException {
+        ByteString encoded = message.setFrom(from.id).setTo(to.id).build().toByteString();
+        FromNode.Builder ping = FromNode.newBuilder().setPing(Ping.getDefaultInstance());
+        for (int pings = 0; pings < MAX_PINGS; pings++) {
+            to.session.write(ping);
+            from.session.write(FromNode.newBuilder()
+                    .setMessage(RaftMessage.newBuilder().setMember(to.id).setRaftpb(encoded)));
+            if (receivesBeforePing(to, message.getType())) {
+                return;
+            }
+        }
+        throw new IOException(message.getType() + " did not arrive after " + MAX_PINGS + " attempts");
+    }
+
+    private static boolean receivesBeforePing(Node node, MessageType type) throws IOException {
+        while (true) {
+            ToNode frame = node.session.read(ToNode.parser());
+            if (frame.hasPing()) {
+                return false;
+            }
+            if (frame.hasMessage()
+                    && Message.parseFrom(frame.getMessage().getRaftpb()).getType() == type) {
+                return true;
+            }
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        // An aborted step still has to wait for the sidecars' threads.
+        boolean isInterrupted = Thread.interrupted();
+        resources.forEach(IO::close);
+        if (isInterrupted) {
+            Thread.currentThread().interrupt();
+        }
+        if (!IO.delete(directory)) {
+            throw new IOException("cannot delete " + directory);
+        }
+    }
+}

@@ -1,0 +1,105 @@
+package dev.rafthttp.cli.sidecar;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.Jvm;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the warm-up in new processes. It checks which classes are loaded, because durations depend on the machine. */
+class WarmUpIT {
+    private final URI api = FreeUrls.next();
+
+    @TempDir
+    private Path directory;
+
+    private Path temporary;
+
+    @BeforeEach
+    void createTemporaryDirectory() throws IOException {
+        temporary = Files.createDirectory(directory.resolve("tmp"));
+    }
+
+    private ChildProcess start(String... arguments) {
+        List<String> options = List.of(
+                "-XX:TieredStopAtLevel=1",
+                "-Djava.io.tmpdir=" + temporary,
+                "-Xlog:class+load:file=" + directory.resolve("classes"));
+        return Jvm.rafthttp(options, List.of(arguments)).in(directory).start(directory.resolve("log"));
+    }
+
+    private ChildProcess startSidecar() {
+        return start(
+                "sidecar",
+                "--member-id=1",
+                "--cluster-id=1",
+                "--peer=1=" + FreeUrls.next(),
+                "--listen-node=" + api,
+                "--log-level=debug");
+    }
+
+    private void assertMessagePathIsLoaded() throws IOException {
+        String loaded = Files.readString(directory.resolve("classes"));
+        assertThat(List.of(".NodeQueue ", ".PushStream ", ".InboundPushStream ", ".MsgAppV2Decoder "))
+                .allMatch(loaded::contains);
+    }
+
+    @Test
+    void shouldHaveLoadedMessagePathAndLeftNoTraceWhenSidecarIsReady() throws IOException {
+        try (ChildProcess sidecar = startSidecar()) {
+            sidecar.awaitHealthy(api);
+
+            assertMessagePathIsLoaded();
+            assertThat(temporary).isEmptyDirectory();
+            try (var metrics = api.resolve("/metrics").toURL().openStream()) {
+                assertThat(metrics).asString(StandardCharsets.UTF_8).doesNotContain("peer=");
+            }
+            assertThat(sidecar.terminate()).isZero();
+            assertThat(sidecar.output())
+                    .containsOnlyOnce("started sidecar")
+                    .doesNotContain("warm-up", "node attached", "added peer", "WARN", "SLF4J");
+        }
+    }
+
+    @Test
+    void shouldHaveLoadedMessagePathWhenTestClusterIsReady() throws IOException {
+        try (ChildProcess cluster = start("test-cluster", "a")) {
+            await().atMost(Duration.ofMinutes(1)).until(() -> cluster.output().contains("\"members\""));
+
+            assertMessagePathIsLoaded();
+        }
+    }
+
+    @Test
+    void shouldStartWhenWarmUpFails() throws IOException {
+        Files.delete(temporary);
+
+        try (ChildProcess sidecar = startSidecar()) {
+            sidecar.awaitHealthy(api);
+
+            assertThat(sidecar.terminate()).isZero();
+            assertThat(sidecar.output()).containsPattern("DEBUG .* warm-up failed");
+        }
+    }
+
+    @Test
+    void shouldLeaveNoTraceWhenOptionIsInvalid() {
+        try (ChildProcess sidecar = start("sidecar", "--member-id=x")) {
+            assertThat(sidecar.awaitExit(Duration.ofMinutes(1))).isEqualTo(2);
+
+            assertThat(sidecar.output()).hasLineCount(1);
+            assertThat(temporary).isEmptyDirectory();
+        }
+    }
+}
