@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.jetty;
 
-import dev.rafthttp.internal.util.EventLoopThread;
+import dev.rafthttp.internal.util.SelectorThread;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
@@ -86,7 +86,7 @@ public class TurnLimitedEndPoint extends SocketChannelEndPoint implements Execut
     /** Returns whether a turn is over after it has read the given number of bytes in the given time. */
     protected boolean isTurnOver(long bytes, long nanos) {
         return bytes >= MIN_TURN_BYTES
-                && nanos >= (EventLoopThread.isCurrent() ? SELECTOR_TURN_NANOS : POOL_TURN_NANOS);
+                && nanos >= (SelectorThread.isCurrent() ? SELECTOR_TURN_NANOS : POOL_TURN_NANOS);
     }
 
     /** Runs a task of this connection on a thread other than the selector's. */
@@ -107,7 +107,7 @@ public class TurnLimitedEndPoint extends SocketChannelEndPoint implements Execut
             return null;
         }
         if (mayUseSelectorThread() && Invocable.getInvocationType(task) == InvocationType.NON_BLOCKING) {
-            return Invocable.from(InvocationType.NON_BLOCKING, () -> EventLoopThread.runTurn(task));
+            return Invocable.from(InvocationType.NON_BLOCKING, () -> SelectorThread.runTurn(task));
         }
         try {
             execute(task);
@@ -136,7 +136,7 @@ public class TurnLimitedEndPoint extends SocketChannelEndPoint implements Execut
         bytesRead = before + Math.max(0, filled);
         // A short read means that the socket is empty. Record this, because Jetty would otherwise make four more system
         // calls to confirm it.
-        if (buffer.limit() < buffer.capacity() && EventLoopThread.isCurrent()) {
+        if (buffer.limit() < buffer.capacity() && SelectorThread.isCurrent()) {
             drainedBy = Thread.currentThread();
         }
         return filled;
@@ -144,7 +144,7 @@ public class TurnLimitedEndPoint extends SocketChannelEndPoint implements Execut
 
     @Override
     public boolean flush(ByteBuffer... buffers) throws IOException {
-        if (!EventLoopThread.isCurrent()) {
+        if (!SelectorThread.isCurrent()) {
             return super.flush(buffers);
         }
         long before = bytesWritten;

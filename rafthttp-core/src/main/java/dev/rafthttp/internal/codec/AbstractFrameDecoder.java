@@ -43,7 +43,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
      */
     private static final int UNSCANNED_BYTES = 128;
 
-    /** Bodies above this size take too long to parse on an event loop. */
+    /** Bodies above this size take too long to parse on a selector thread. */
     private static final int LONG_BODY_BYTES = 128 << 10;
 
     private final int maxFrameBytes;

@@ -141,7 +141,7 @@ class BlockDecoderTest {
         use(true, true);
         ByteBuffer in = ByteBuffer.wrap(join(compressed(List.of(message(0, 100), message(1, 20_000)))));
         try (BlockDecoder decoder = decoder(budget)) {
-            decoder.decode(in, onEventLoop());
+            decoder.decode(in, onSelector());
             assertThat(received).hasSize(1);
 
             decoder.decode(in, sink);
@@ -154,7 +154,7 @@ class BlockDecoderTest {
         use(true, true);
         ByteBuffer in = ByteBuffer.wrap(join(compressed(messages(20, 15_000))));
         try (BlockDecoder decoder = decoder(budget)) {
-            decoder.decode(in, onEventLoop());
+            decoder.decode(in, onSelector());
 
             assertThat(received).hasSize(9);
         }
@@ -164,7 +164,7 @@ class BlockDecoderTest {
     void shouldYieldBeforeParsingLargeMessage() {
         ByteBuffer in = ByteBuffer.wrap(join(blocks(messages(1, 500_000), 1)));
         try (BlockDecoder decoder = decoder(budget)) {
-            decoder.decode(in, onEventLoop());
+            decoder.decode(in, onSelector());
 
             assertThat(received).isEmpty();
         }
@@ -281,7 +281,7 @@ class BlockDecoderTest {
                 new MessageDecoder(FrameLimits.DEFAULT), hasChecksums, compression, memory, () -> mismatches++);
     }
 
-    private FrameDecoder.FrameSink onEventLoop() {
+    private FrameDecoder.FrameSink onSelector() {
         return new FrameDecoder.FrameSink() {
             @Override
             public boolean message(Message message, int encodedBytes) {

@@ -77,7 +77,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         AWAITING_RAFT,
         /** Resumed when memory is granted, and on every tick. */
         AWAITING_MEMORY,
-        /** Resumed immediately on the executor, because the next step is too long for an event loop. */
+        /** Resumed immediately on the executor, because the next step is too long for a selector thread. */
         YIELDED
     }
 

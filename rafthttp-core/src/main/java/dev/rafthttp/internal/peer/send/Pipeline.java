@@ -15,10 +15,10 @@ import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.util.Clock;
-import dev.rafthttp.internal.util.EventLoopThread;
 import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Mailbox;
+import dev.rafthttp.internal.util.SelectorThread;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.net.URI;
@@ -41,8 +41,8 @@ public final class Pipeline {
 
     private static final Logger LOG = LoggerFactory.getLogger(Pipeline.class);
 
-    /** If the queue exceeds this size, an event loop hands the encoding off to another thread. */
-    private static final int EVENT_LOOP_BYTES = 256 << 10;
+    /** If the queue exceeds this size, a selector thread hands the encoding off to another thread. */
+    private static final int SELECTOR_BYTES = 256 << 10;
 
     private final MessageQueue queue;
     private final int maxInFlight;
@@ -156,7 +156,7 @@ public final class Pipeline {
     }
 
     private boolean step() {
-        if (EventLoopThread.isCurrent() && queue.bytes() > EVENT_LOOP_BYTES && inFlight.get() < maxInFlight) {
+        if (SelectorThread.isCurrent() && queue.bytes() > SELECTOR_BYTES && inFlight.get() < maxInFlight) {
             mailbox.endTurn();
             flusher.signal();
             return false;

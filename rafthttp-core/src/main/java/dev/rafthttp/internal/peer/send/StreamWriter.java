@@ -20,10 +20,10 @@ import dev.rafthttp.internal.peer.common.WriteScheduler;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.util.Clock;
-import dev.rafthttp.internal.util.EventLoopThread;
 import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Mailbox;
+import dev.rafthttp.internal.util.SelectorThread;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.List;
 import java.util.Objects;
@@ -56,8 +56,8 @@ public final class StreamWriter {
      */
     private static final int WRITES_PER_TURN = 4;
 
-    /** If the queue exceeds this size, an event loop hands the encoding off to another thread. */
-    private static final int EVENT_LOOP_BYTES = 256 << 10;
+    /** If the queue exceeds this size, a selector thread hands the encoding off to another thread. */
+    private static final int SELECTOR_BYTES = 256 << 10;
 
     /** Determines how the lane handles messages. */
     private enum Phase {
@@ -154,7 +154,7 @@ public final class StreamWriter {
      * has already been reported.
      */
     public boolean offer(QueuedMessage message) {
-        if (queue.messages() >= config.capacities().queueMessages() || message.size() > EVENT_LOOP_BYTES) {
+        if (queue.messages() >= config.capacities().queueMessages() || message.size() > SELECTOR_BYTES) {
             // Start writing now, so that unflushed messages cannot fill the queue or the memory budget while the lane
             // is idle.
             flusher.signal();
@@ -176,9 +176,9 @@ public final class StreamWriter {
         }
         if (!flusher.isIdle()) {
             flusher.signalLater();
-        } else if (EventLoopThread.isCurrent()) {
+        } else if (SelectorThread.isCurrent()) {
             if (!isFlushDeferred.get() && !isFlushDeferred.getAndSet(true)) {
-                EventLoopThread.defer(deferredFlush);
+                SelectorThread.defer(deferredFlush);
             }
         } else if (!isAttached() || shouldWriteInline(clock.nanoTime())) {
             flusher.signal();
@@ -232,7 +232,7 @@ public final class StreamWriter {
                 }
                 return false;
             }
-            if (EventLoopThread.isCurrent() && queue.bytes() > EVENT_LOOP_BYTES) {
+            if (SelectorThread.isCurrent() && queue.bytes() > SELECTOR_BYTES) {
                 mailbox.endTurn();
                 flusher.signal();
                 return false;

@@ -6,26 +6,17 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets code on a selector thread defer its writes until all ready connections have been read. Messages to the same
+ * Lets code on a selector thread defer its writes until the end of a connection's turn. Messages to the same
  * destination can then be combined into one write, without waking up another thread.
  */
-public final class EventLoopThread {
+public final class SelectorThread {
     private static final ThreadLocal<@Nullable Executor> AFTER_READS = new ThreadLocal<>();
 
-    private EventLoopThread() {}
+    private SelectorThread() {}
 
     /**
-     * Marks the current thread as a selector thread.
-     *
-     * @param afterReads runs tasks on this thread before its next select
-     */
-    public static void enter(Executor afterReads) {
-        AFTER_READS.set(afterReads);
-    }
-
-    /**
-     * Runs a turn of non-blocking reads. Unless the current thread is already marked, it counts as a selector thread
-     * during this call, and runs the deferred tasks before returning.
+     * Runs a turn of non-blocking reads. The current thread counts as a selector thread during this call. The
+     * outermost call runs the deferred tasks before returning.
      */
     public static void runTurn(Runnable reads) {
         if (isCurrent()) {
@@ -33,7 +24,7 @@ public final class EventLoopThread {
             return;
         }
         Queue<Runnable> deferred = new ArrayDeque<>(2);
-        enter(deferred::add);
+        AFTER_READS.set(deferred::add);
         runAll(reads, deferred);
     }
 
@@ -44,7 +35,8 @@ public final class EventLoopThread {
             }
         } finally {
             if (deferred.isEmpty()) {
-                exit();
+                // Keep the entry, which the next turn would otherwise have to allocate again.
+                AFTER_READS.set(null);
             } else {
                 // A task has thrown. Run the others, because a lane does not defer another write until then.
                 runAll(deferred.remove(), deferred);
@@ -52,25 +44,16 @@ public final class EventLoopThread {
         }
     }
 
-    /** Unmarks the current thread. */
-    public static void exit() {
-        // Keep the entry, which the next turn would otherwise have to allocate again.
-        AFTER_READS.set(null);
-    }
-
     /** Returns whether the current thread is a selector thread. */
     public static boolean isCurrent() {
         return AFTER_READS.get() != null;
     }
 
-    /**
-     * Runs a task on the current thread after all ready connections have been read. Must be called on a selector
-     * thread.
-     */
+    /** Runs a task on the current thread after the reads of this turn. Must be called on a selector thread. */
     public static void defer(Runnable task) {
         Executor afterReads = AFTER_READS.get();
         if (afterReads == null) {
-            throw new IllegalStateException(Thread.currentThread().getName() + " is not an event loop thread");
+            throw new IllegalStateException(Thread.currentThread().getName() + " is not a selector thread");
         }
         afterReads.execute(task);
     }

@@ -8,35 +8,35 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class EventLoopThreadTest {
+class SelectorThreadTest {
     private final List<String> order = new ArrayList<>();
 
     @Test
     void shouldRunDeferredTasksWhenOutermostTurnEnds() {
-        EventLoopThread.runTurn(() -> {
-            EventLoopThread.runTurn(() -> EventLoopThread.defer(() -> order.add("write")));
+        SelectorThread.runTurn(() -> {
+            SelectorThread.runTurn(() -> SelectorThread.defer(() -> order.add("write")));
             order.add("read");
         });
 
         assertThat(order).containsExactly("read", "write");
-        assertThat(EventLoopThread.isCurrent()).isFalse();
+        assertThat(SelectorThread.isCurrent()).isFalse();
     }
 
     @Test
     void shouldRunDeferredTasksWhenTurnThrows() {
         Runnable reads = () -> {
-            EventLoopThread.defer(() -> order.add("write"));
+            SelectorThread.defer(() -> order.add("write"));
             throw new IllegalStateException("read failed");
         };
 
-        assertThatThrownBy(() -> EventLoopThread.runTurn(reads)).hasMessage("read failed");
+        assertThatThrownBy(() -> SelectorThread.runTurn(reads)).hasMessage("read failed");
 
         assertThat(order).containsExactly("write");
-        assertThat(EventLoopThread.isCurrent()).isFalse();
+        assertThat(SelectorThread.isCurrent()).isFalse();
     }
 
     @Test
     void shouldRejectDeferredTaskOutsideTurn() {
-        assertThatIllegalStateException().isThrownBy(() -> EventLoopThread.defer(() -> {}));
+        assertThatIllegalStateException().isThrownBy(() -> SelectorThread.defer(() -> {}));
     }
 }
