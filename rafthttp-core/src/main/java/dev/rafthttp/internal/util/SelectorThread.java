@@ -2,7 +2,6 @@ package dev.rafthttp.internal.util;
 
 import java.util.ArrayDeque;
 import java.util.Queue;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * destination can then be combined into one write, without waking up another thread.
  */
 public final class SelectorThread {
-    private static final ThreadLocal<@Nullable Executor> AFTER_READS = new ThreadLocal<>();
+    private static final ThreadLocal<@Nullable Queue<Runnable>> AFTER_READS = new ThreadLocal<>();
 
     private SelectorThread() {}
 
@@ -24,7 +23,7 @@ public final class SelectorThread {
             return;
         }
         Queue<Runnable> deferred = new ArrayDeque<>(2);
-        AFTER_READS.set(deferred::add);
+        AFTER_READS.set(deferred);
         runAll(reads, deferred);
     }
 
@@ -51,10 +50,10 @@ public final class SelectorThread {
 
     /** Runs a task on the current thread after the reads of this turn. Must be called on a selector thread. */
     public static void defer(Runnable task) {
-        Executor afterReads = AFTER_READS.get();
+        Queue<Runnable> afterReads = AFTER_READS.get();
         if (afterReads == null) {
             throw new IllegalStateException(Thread.currentThread().getName() + " is not a selector thread");
         }
-        afterReads.execute(task);
+        afterReads.add(task);
     }
 }

@@ -22,7 +22,7 @@ public final class AcceptedEndPoint extends TurnLimitedEndPoint {
      * The size of one unauthenticated read. Whatever has been read is processed before the turn can end, and a full
      * input buffer holds two thousand requests. This size still fits the headers of a member's request.
      */
-    static final int UNAUTHENTICATED_READ_BYTES = 2 << 10;
+    private static final int UNAUTHENTICATED_READ_BYTES = 2 << 10;
 
     /** The length of an unauthenticated turn. A thousand connections may be waiting for theirs. */
     private static final long UNAUTHENTICATED_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);

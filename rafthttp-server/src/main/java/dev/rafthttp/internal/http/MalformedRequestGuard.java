@@ -20,7 +20,7 @@ import org.eclipse.jetty.util.Callback;
  * never completes such an exchange. Instead, it closes the connection after writing the response, as the second read
  * would have done. {@code JettyBufferReleaseTest} reproduces the bug.
  */
-public final class MalformedRequestGuard implements Request.Handler {
+final class MalformedRequestGuard implements Request.Handler {
     private static final String PARSED = MalformedRequestGuard.class.getName() + ".parsed";
 
     /**
@@ -42,7 +42,7 @@ public final class MalformedRequestGuard implements Request.Handler {
      * Installs the guard on a connector that is about to start. Must be called for every connector of the server; they
      * may share an HTTP configuration.
      */
-    public static synchronized void addTo(Connector connector) {
+    static synchronized void addTo(Connector connector) {
         HttpConfiguration.ConnectionFactory factory =
                 connector.getConnectionFactory(HttpConfiguration.ConnectionFactory.class);
         if (factory == null) {

@@ -179,12 +179,7 @@ final class WarmUpExchange implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        // An aborted step still has to wait for the sidecars' threads.
-        boolean isInterrupted = Thread.interrupted();
         resources.forEach(IO::close);
-        if (isInterrupted) {
-            Thread.currentThread().interrupt();
-        }
         if (!IO.delete(directory)) {
             throw new IOException("cannot delete " + directory);
         }
