@@ -45,15 +45,11 @@ public final class UnauthenticatedExecutor {
         NEW,
         /** The connection has had a turn. Its TLS handshake does not wait behind the new connections again. */
         STARTED,
-        /** The connection used up its previous turn. All such connections share one queue, whatever their address. */
+        /** The connection used up its previous turn. It does not delay new connections from its address. */
         BUSY
     }
 
-    private record QueueKey(Stage stage, String address) {
-        static QueueKey of(Stage stage, String address) {
-            return new QueueKey(stage, stage == Stage.BUSY ? "" : address);
-        }
-    }
+    private record QueueKey(Stage stage, String address) {}
 
     private record Task(Object connection, Runnable action) {}
 
@@ -77,7 +73,7 @@ public final class UnauthenticatedExecutor {
 
     void execute(Object connection, String address, Stage stage, Runnable action) {
         synchronized (this) {
-            queues.computeIfAbsent(QueueKey.of(stage, address), any -> new ArrayDeque<>())
+            queues.computeIfAbsent(new QueueKey(stage, address), any -> new ArrayDeque<>())
                     .add(new Task(connection, action));
             if (threads == THREADS) {
                 return;
@@ -135,7 +131,7 @@ public final class UnauthenticatedExecutor {
      */
     void onClosed(Object connection, String address) {
         for (Stage stage : Stage.values()) {
-            removeAll(QueueKey.of(stage, address), connection).forEach(task -> lifecycle.execute(task.action));
+            removeAll(new QueueKey(stage, address), connection).forEach(task -> lifecycle.execute(task.action));
         }
     }
 

@@ -1,11 +1,13 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.error.CustomResponse;
+import dev.rafthttp.internal.http.AcceptedEndPoint;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.Executor;
 import org.eclipse.jetty.ee11.servlet.ServletContextRequest;
 import org.eclipse.jetty.http.HttpVersion;
 import org.eclipse.jetty.io.Content;
@@ -46,6 +48,11 @@ final class Exchanges {
 
     static ConnectionMetaData metaData(HttpServletRequest request) {
         return ServletContextRequest.getServletContextRequest(request).getConnectionMetaData();
+    }
+
+    /** Returns the executor for work on behalf of a client that may be unauthenticated. */
+    static Executor executor(HttpServletRequest request, Executor ifMounted) {
+        return AcceptedEndPoint.executorOf(metaData(request).getConnection().getEndPoint(), ifMounted);
     }
 
     /** Returns the core response, which supports non-blocking writes. */

@@ -28,6 +28,7 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +41,7 @@ final class MessagePost implements ContentReader.Sink {
     private final Optional<Peer> sender;
     private final AsyncContext exchange;
     private final Quota.Charge charge;
+    private final Executor decoder;
     private final BodyBuffer body;
 
     /**
@@ -66,6 +68,7 @@ final class MessagePost implements ContentReader.Sink {
         this.sender = sender;
         this.exchange = exchange;
         this.charge = charge;
+        this.decoder = sender.isPresent() ? environment.executor() : Exchanges.executor((HttpServletRequest) exchange.getRequest(), environment.executor());
         this.body = new BodyBuffer(environment, environment.config().maxMessageBytes(), contentLength, charge);
     }
 
@@ -104,7 +107,7 @@ final class MessagePost implements ContentReader.Sink {
         } else if (body.size() > ContentReader.TURN_BYTES) {
             // Decode large messages on the executor, because decoding a megabyte of small entries would block the
             // selector thread for tens of milliseconds.
-            environment.executor().execute(this::process);
+            decoder.execute(this::process);
         } else {
             process();
         }

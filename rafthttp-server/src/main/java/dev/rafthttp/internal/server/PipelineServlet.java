@@ -46,7 +46,8 @@ final class PipelineServlet extends HttpServlet {
                     Exchanges.open(request),
                     guard.charge(sender),
                     request.getContentLengthLong());
-            new ContentReader(Exchanges.body(request), readers, post).start();
+            Executor executor = sender.isPresent() ? readers : Exchanges.executor(request, readers);
+            new ContentReader(Exchanges.body(request), executor, post).start();
         } catch (RejectedException e) {
             new RejectedBody(environment, guard).rejectPost(request, e);
         }

@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.http.AcceptedEndPoint;
 import dev.rafthttp.internal.http.LingeringClose;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
@@ -32,7 +31,7 @@ final class RejectedBody {
     /** Rejects a post and then discards its unread body. */
     void rejectPost(HttpServletRequest request, RejectedException rejection) {
         Content.Source body = Exchanges.body(request);
-        Executor executor = executorOf(request);
+        Executor executor = Exchanges.executor(request, environment.executor());
         respond(request, rejection, drain -> new ContentReader(body, executor, drain).start());
     }
 
@@ -42,13 +41,8 @@ final class RejectedBody {
      */
     void rejectStream(HttpServletRequest request, RejectedException rejection) {
         Content.Source body = Exchanges.body(request);
-        Executor executor = executorOf(request);
+        Executor executor = Exchanges.executor(request, environment.executor());
         respond(request, rejection, drain -> drain.readThrottled(body, executor, environment.scheduler()::schedule));
-    }
-
-    private Executor executorOf(HttpServletRequest request) {
-        return AcceptedEndPoint.executorOf(
-                Exchanges.metaData(request).getConnection().getEndPoint(), environment.executor());
     }
 
     private void respond(HttpServletRequest request, RejectedException rejection, Consumer<LingeringClose> read) {

@@ -36,7 +36,7 @@ class UnauthenticatedExecutorTest {
     @Test
     void shouldServeNewConnectionAfterOneBusyConnection() {
         for (int i = 0; i < 100; i++) {
-            submit("busy" + i, "10.0.0." + i % 10, Stage.BUSY);
+            submit("busy" + i, "10.0.0.1", Stage.BUSY);
         }
         submit("new", "10.0.0.1", Stage.NEW);
 

@@ -1,6 +1,7 @@
 package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.http.AcceptedEndPoint;
 import dev.rafthttp.internal.http.ClientTrust;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.ssl.SslHandshakeListener;
@@ -141,7 +143,8 @@ final class MemberGuard extends Handler.Wrapper {
         if (rechecks > 0 && connectionOf(request).isOpen()) {
             Components server = request.getComponents();
             Runnable recheck = () -> recheck(request, response, callback, rechecks - 1);
-            server.getScheduler().schedule(() -> server.getExecutor().execute(recheck), RECHECK_DELAY);
+            Executor executor = AcceptedEndPoint.executorOf(connectionOf(request), server.getExecutor());
+            server.getScheduler().schedule(() -> executor.execute(recheck), RECHECK_DELAY);
         } else {
             reject(request, response, callback);
         }
