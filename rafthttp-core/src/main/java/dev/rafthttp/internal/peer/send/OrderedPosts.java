@@ -28,6 +28,10 @@ public final class OrderedPosts {
     /** Completes when the pending post has ended or was dropped. Null if no post is pending. */
     private @Nullable CompletionStage<Void> pending;
 
+    // Whether the peer's incarnation was unknown when the last post was submitted, and whether a dial has failed since.
+    private boolean wasAddresseeUnknown;
+    private boolean hasDialFailed;
+
     /** Receives a pending post's events in the mailbox, and decides whether the lane's queue is kept. */
     interface Listener {
         /**
@@ -56,6 +60,15 @@ public final class OrderedPosts {
         return pending != null;
     }
 
+    void dialFailed() {
+        hasDialFailed = true;
+    }
+
+    /** Returns whether the queued messages have waited through an outage in which a restart would go unnoticed. */
+    boolean mayHaveMissedRestart() {
+        return isPending() && wasAddresseeUnknown && hasDialFailed;
+    }
+
     /** Posts the next queued message, unless a post is pending. */
     void postNext(MessageQueue queue, Listener listener) {
         MessageQueue.Dequeued dequeued = isPending() ? null : queue.poll(0, true, null);
@@ -70,6 +83,8 @@ public final class OrderedPosts {
             listener.ended(false);
             return;
         }
+        wasAddresseeUnknown = pipeline.addressee() == null;
+        hasDialFailed = false;
         Runnable resumeFlow = queue.suspend(envelope);
         long clears = pipeline.queue().clears();
         pipeline.onAddresseeLost(() -> {

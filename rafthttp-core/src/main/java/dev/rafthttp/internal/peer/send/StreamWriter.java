@@ -300,7 +300,7 @@ public final class StreamWriter {
             // Use CONNECTING so that messages do not fall back to another lane while the stream is being replaced.
             end(current, new PeerUnreachableException("replaced by a newer stream"), Phase.CONNECTING);
         }
-        if (hasRestarted) {
+        if (hasRestarted || (addressee == null && posts != null && posts.mayHaveMissedRestart())) {
             dropQueued();
         }
         addressee = reader;
@@ -410,7 +410,12 @@ public final class StreamWriter {
 
     /** Detaches the lane after a failed dial, unless a stream is attached. */
     public void dialFailed() {
-        mailbox.execute(this::detachIfUnattached);
+        mailbox.execute(() -> {
+            if (posts != null) {
+                posts.dialFailed();
+            }
+            detachIfUnattached();
+        });
     }
 
     private void detachIfUnattached() {

@@ -196,4 +196,18 @@ class OrderedPostsTest {
 
         assertThat(bench.status(Lane.PIPELINE).inDoubt()).isOne();
     }
+
+    @Test
+    void shouldDropWaitingAppendsWhenUnknownIncarnationMayHaveRestarted() {
+        bench.send(app(1), app(2));
+        bench.failDials();
+
+        bench.attach(StreamType.MSGAPP, stream);
+        bench.send(app(3));
+        bench.poster.outcome(0).failed(new IOException("timed out"));
+        bench.settle();
+
+        assertThat(bench.status(Lane.MSGAPP).sent()).isOne();
+        assertThat(bench.status(Lane.MSGAPP).dropped()).containsExactly(entry(DropReason.STREAM_LOST, 1L));
+    }
 }
