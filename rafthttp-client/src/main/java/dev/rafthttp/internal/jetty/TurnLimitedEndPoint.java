@@ -85,8 +85,7 @@ public class TurnLimitedEndPoint extends SocketChannelEndPoint implements Execut
 
     /** Returns whether a turn is over after it has read the given number of bytes in the given time. */
     protected boolean isTurnOver(long bytes, long nanos) {
-        return bytes >= MIN_TURN_BYTES
-                && nanos >= (SelectorThread.isCurrent() ? SELECTOR_TURN_NANOS : POOL_TURN_NANOS);
+        return bytes >= MIN_TURN_BYTES && nanos >= (SelectorThread.isCurrent() ? SELECTOR_TURN_NANOS : POOL_TURN_NANOS);
     }
 
     /** Runs a task of this connection on a thread other than the selector's. */

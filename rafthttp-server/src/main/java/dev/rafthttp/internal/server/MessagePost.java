@@ -68,7 +68,9 @@ final class MessagePost implements ContentReader.Sink {
         this.sender = sender;
         this.exchange = exchange;
         this.charge = charge;
-        this.decoder = sender.isPresent() ? environment.executor() : Exchanges.executor((HttpServletRequest) exchange.getRequest(), environment.executor());
+        this.decoder = sender.isPresent()
+                ? environment.executor()
+                : Exchanges.executor((HttpServletRequest) exchange.getRequest(), environment.executor());
         this.body = new BodyBuffer(environment, environment.config().maxMessageBytes(), contentLength, charge);
     }
 
