@@ -2,11 +2,11 @@ package dev.rafthttp.internal.http;
 
 import dev.rafthttp.internal.util.LimitedExecutor;
 import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
@@ -35,13 +35,16 @@ public final class UnauthenticatedExecutor {
     private final Semaphore opening = new Semaphore(MAX_OPENING);
 
     /** The non-empty queues, starting with the one to serve next. */
-    private final Map<QueueKey, Queue<Task>> queues = new LinkedHashMap<>();
+    private final Map<QueueKey, Deque<Task>> queues = new LinkedHashMap<>();
 
     private int threads;
 
     /** How much work a connection has caused. */
     enum Stage {
-        /** Nothing has been read yet. */
+        /**
+         * Nothing has been read yet. The newest connection is served first. Hundreds of handshakes take longer than a
+         * dial may, so in arrival order, a member that shares their address would time out on every attempt.
+         */
         NEW,
         /** The connection has had a turn. Its TLS handshake does not wait behind the new connections again. */
         STARTED,
@@ -106,8 +109,8 @@ public final class UnauthenticatedExecutor {
             return null;
         }
         QueueKey key = queues.keySet().iterator().next();
-        Queue<Task> queue = Objects.requireNonNull(queues.remove(key));
-        Task task = queue.remove();
+        Deque<Task> queue = Objects.requireNonNull(queues.remove(key));
+        Task task = key.stage == Stage.NEW ? queue.removeLast() : queue.removeFirst();
         if (!queue.isEmpty()) {
             queues.put(key, queue);
         }
@@ -136,7 +139,7 @@ public final class UnauthenticatedExecutor {
     }
 
     private synchronized List<Task> removeAll(QueueKey key, Object connection) {
-        Queue<Task> queue = queues.get(key);
+        Deque<Task> queue = queues.get(key);
         if (queue == null) {
             return List.of();
         }

@@ -23,14 +23,14 @@ class UnauthenticatedExecutorTest {
     }
 
     @Test
-    void shouldAlternateBetweenAddresses() {
+    void shouldAlternateBetweenAddressesStartingWithNewestConnections() {
         List.of("a1", "a2", "a3").forEach(connection -> submit(connection, "10.0.0.1", Stage.NEW));
         List.of("b1", "b2").forEach(connection -> submit(connection, "10.0.0.2", Stage.NEW));
         assertThat(pool.pending()).isEqualTo(UnauthenticatedExecutor.THREADS);
 
         pool.runAll();
 
-        assertThat(served).containsExactly("a1", "b1", "a2", "b2", "a3");
+        assertThat(served).containsExactly("a3", "b2", "a2", "b1", "a1");
     }
 
     @Test
@@ -52,12 +52,12 @@ class UnauthenticatedExecutorTest {
 
         pool.runAll();
 
-        assertThat(served).containsExactly("a", "started", "b", "c");
+        assertThat(served).containsExactly("c", "started", "b", "a");
     }
 
     @Test
     void shouldNotKeepClosedConnectionInQueue() {
-        List.of("first", "second", "closed").forEach(connection -> submit(connection, "10.0.0.1", Stage.NEW));
+        List.of("first", "second", "closed").forEach(connection -> submit(connection, "10.0.0.1", Stage.BUSY));
 
         executor.onClosed("closed", "10.0.0.1");
         pool.runAll();
