@@ -60,7 +60,9 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-12-27T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
-    <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
+    <!-- Set by .ci/run. Off by default, so that a warning that a new JDK adds cannot break a user's build. -->
+    <warningsAreErrors>false</warningsAreErrors>
+    <maven.compiler.failOnWarning>${warningsAreErrors}</maven.compiler.failOnWarning>
 
     <release.url/>
     <release.developer/>
@@ -666,7 +668,7 @@
           </additionalJOptions>
           <!-- Allow missing comments, but fail on broken references. -->
           <doclint>all,-missing</doclint>
-          <failOnWarnings>true</failOnWarnings>
+          <failOnWarnings>${warningsAreErrors}</failOnWarnings>
           <!-- Only the public API; see docs/reference/versioning.md. -->
           <excludePackageNames>*.internal:*.internal.*:dev.rafthttp.microraft.proto</excludePackageNames>
           <!-- Keep the output reproducible and avoid network access. -->
@@ -818,7 +820,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Runs Error Prone and NullAway with warnings as errors. Requires JDK 21 or later. -->
+      <!-- Runs Error Prone and NullAway. Requires JDK 21 or later. -->
       <id>error-prone</id>
       <properties>
         <!-- Disabled checks:
