@@ -148,4 +148,27 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- In the rafthttp checkout, applies its JUnit extensions. A copy of this example does not need them. -->
+      <id>checkout</id>
+      <activation>
+        <file>
+          <exists>${basedir}/../../tests/testkit/pom.xml</exists>
+        </file>
+      </activation>
+      <properties>
+        <argLine>-XX:TieredStopAtLevel=1 -Djunit.jupiter.extensions.autodetection.enabled=true</argLine>
+      </properties>
+      <dependencies>
+        <dependency>
+          <groupId>dev.rafthttp</groupId>
+          <artifactId>rafthttp-testkit</artifactId>
+          <version>${rafthttp.version}</version>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>
