@@ -23,7 +23,11 @@ public sealed interface PeerEvent {
      */
     record Started(Supplier<PeerStatus> status) implements PeerEvent {}
 
-    /** The peer was removed, or the transport closed. May be repeated, and events for pending work may still follow. */
+    /**
+     * The peer was removed, or the transport closed. Its streams are closed and its queues are empty, which may happen
+     * after {@code removePeer} has returned. May be repeated, and events for pending dials, posts and snapshots may
+     * still follow.
+     */
     record Closed() implements PeerEvent {}
 
     /**
@@ -80,11 +84,14 @@ public sealed interface PeerEvent {
         LOST
     }
 
-    /** An inbound stream contained an invalid frame, or local code threw an exception on an outbound stream. */
+    /**
+     * An inbound stream contained an invalid frame, or local code threw an exception on an outbound stream. To wait for
+     * the end of the stream, use {@link StreamClosed}.
+     */
     record StreamFailed(StreamType type, Direction direction, Throwable cause) implements PeerEvent {}
 
     /**
-     * A dial did not open a stream.
+     * A dial did not open a stream. Messages that were waiting for that stream have been dropped.
      *
      * @param canceled whether this member canceled the dial, which says nothing about the peer
      */

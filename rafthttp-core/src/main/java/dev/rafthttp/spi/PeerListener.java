@@ -6,6 +6,10 @@ import dev.rafthttp.raftpb.MessageType;
 /**
  * Observes the link to one peer, typically for metrics.
  *
+ * <p>An event is emitted after the state change that it announces, so it is safe to wait for an event and then act. For
+ * example, when an outbound stream is reported as lost, its queue has been dropped, the peer's status counts the drops,
+ * and a message that is sent now waits for the next stream or is posted. The status may also show later changes.
+ *
  * <p>Methods may be called concurrently on any thread, and must not block. They are called without a lock, and may call
  * the transport. Stream events are ordered per lane and direction. {@link #sent} and {@link #received} run on the
  * message path, once for consecutive messages of one type, and are methods so that nothing is allocated for them.

@@ -189,15 +189,15 @@ public class PeerManager implements RaftTransport {
     private void droppedForUnknown(Envelope envelope) {
         MemberId to = envelope.peer();
         MessageType type = envelope.message().getType();
+        Lane lane = envelope.group() == Envelope.NO_GROUP ? Lane.of(type) : Lane.inGroup(type);
+        var drop = new PeerEvent.Dropped(Direction.OUTBOUND, lane, envelope, DropReason.UNKNOWN_PEER, "");
+        environment.listeners().forUnknown(to).onEvent(drop);
         if (type == MessageType.MsgSnap) {
             environment.reports().snapshot(envelope, SnapshotStatus.FAILURE);
         }
         if (envelope.group() != Envelope.NO_GROUP && !closing.get()) {
             environment.reports().dropped(to, envelope.group(), DropReason.UNKNOWN_PEER);
         }
-        Lane lane = envelope.group() == Envelope.NO_GROUP ? Lane.of(type) : Lane.inGroup(type);
-        var drop = new PeerEvent.Dropped(Direction.OUTBOUND, lane, envelope, DropReason.UNKNOWN_PEER, "");
-        environment.listeners().forUnknown(to).onEvent(drop);
         unknownPeerLog.warn(
                 "dropped {} to {}",
                 LogText.typeIn(envelope.group(), type),

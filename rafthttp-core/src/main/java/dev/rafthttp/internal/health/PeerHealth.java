@@ -85,10 +85,13 @@ public final class PeerHealth implements InternalListener {
         } else if (event instanceof PeerEvent.StreamClosed stream) {
             var opened = new PeerEvent.StreamOpened(stream.type(), stream.direction());
             updateActive(active -> !(streams.remove(opened) && streams.isEmpty()) && active);
-        } else if (event instanceof PeerEvent.Closed) {
-            closed = true;
-            updateActive(active -> false);
         }
+    }
+
+    /** Marks the peer as inactive for good. Call before closing its streams, whose loss is then not an outage. */
+    public void close() {
+        closed = true;
+        updateActive(active -> false);
     }
 
     @Override

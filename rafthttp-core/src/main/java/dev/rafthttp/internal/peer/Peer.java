@@ -71,7 +71,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>{@link #mailbox} owns the dialers, the watchdog, the inbound lanes and the outbound message lane.
- *   <li>A second mailbox owns the outbound msgapp lane and the pipeline. These components may copy megabytes of
+ *   <li>{@link #bulk} owns the outbound msgapp lane and the pipeline. These components may copy megabytes of
  *       data, and that work must not delay heartbeats.
  *   <li>The thread that reads a connection owns its decoder ({@code StreamReceiver}).
  *   <li>Only the queues and {@link PeerEvents} are shared.
@@ -92,6 +92,7 @@ public final class Peer {
     private final Quota requests;
     private final Quota unauthenticatedRequests;
     private final Mailbox mailbox;
+    private final Mailbox bulk;
 
     private final StreamWriter msgApp;
     private final StreamWriter message;
@@ -108,6 +109,7 @@ public final class Peer {
 
     private volatile boolean remote;
     private volatile boolean closed;
+    private volatile boolean isCloseComplete;
     private final AtomicBoolean isHeartbeatFlushScheduled = new AtomicBoolean();
     private volatile StreamLimits peerLimits = StreamLimits.UNSTATED;
     private final AtomicReference<@Nullable StreamLimits> ownLimits = new AtomicReference<>();
@@ -137,7 +139,7 @@ public final class Peer {
                 environment.hooks().outageLevel());
         this.mailbox = new Mailbox(environment.writeScheduler()::executeUrgent);
 
-        Mailbox bulk = new Mailbox(environment.writeScheduler()::executeBulk);
+        this.bulk = new Mailbox(environment.writeScheduler()::executeBulk);
         boolean dials = !remote && dialect == Dialect.PUSH;
         this.pipeline =
                 new Pipeline(config, environment.scheduler(), bulk, poster, this.urls, events, restarts::nodeActive);
@@ -173,11 +175,11 @@ public final class Peer {
             return offer(queued, lane);
         }
         if (rejected == DropReason.TOO_LARGE) {
-            events.tooLarge(
+            events.emit(events.tooLarge(
                     lane,
                     envelope,
                     maxBytes(lane),
-                    maxBytes(lane) < environment.config().maxMessageBytes());
+                    maxBytes(lane) < environment.config().maxMessageBytes()));
         } else {
             events.dropped(lane, envelope, rejected);
         }
@@ -381,8 +383,14 @@ public final class Peer {
     /** Detaches a lane after a failed dial, and switches to the peer's next URL. */
     public void dialFailed(StreamType type, URI url, RaftTransportException cause, boolean isCanceled) {
         urls.dialFailed(url);
-        writer(type).dialFailed();
-        events.emit(new PeerEvent.DialFailed(type, cause, isCanceled));
+        var event = new PeerEvent.DialFailed(type, cause, isCanceled);
+        if (dialect == Dialect.ETCD && type == StreamType.MSGAPP) {
+            // The dialed stream is inbound. In the bulk mailbox, the event could be overtaken by the next StreamOpened.
+            msgApp.dialFailed();
+            events.emit(event);
+        } else {
+            writer(type).dialFailed(event);
+        }
     }
 
     /** Closes a lane's stream in one direction, if there is one. */
@@ -407,7 +415,7 @@ public final class Peer {
     /** Tells the listeners that the peer has started, or has been {@linkplain #promote promoted}. */
     public void announce() {
         events.emit(new PeerEvent.Started(this::status));
-        if (isClosed()) {
+        if (isCloseComplete) {
             // The peer was removed concurrently, so listeners may have seen the two events in the wrong order.
             events.emit(new PeerEvent.Closed());
         }
@@ -423,7 +431,7 @@ public final class Peer {
     /** Closes all streams and drops all queued messages. */
     public void close() {
         closed = true;
-        events.emit(new PeerEvent.Closed());
+        health().close();
         PeerUnreachableException cause = new PeerUnreachableException("peer " + id + " has been removed or closed");
         msgApp.close(cause);
         message.close(cause);
@@ -433,6 +441,11 @@ public final class Peer {
             watchdog.stop();
             inboundMsgApp.close(cause);
             inboundMessage.close(cause);
+            // Passing through both mailboxes orders the event after the close of every lane.
+            bulk.execute(() -> {
+                isCloseComplete = true;
+                events.emit(new PeerEvent.Closed());
+            });
         });
     }
 

@@ -14,6 +14,7 @@ import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.common.PeerEvents;
+import dev.rafthttp.internal.peer.common.PendingEvents;
 import dev.rafthttp.internal.peer.common.UrlPicker;
 import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.raftpb.Message;
@@ -23,6 +24,7 @@ import java.net.URI;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
 /**
  * Tracks one outbound snapshot and emits its first outcome. Thread-safe.
@@ -202,25 +204,17 @@ public final class SnapshotDelivery {
 
     /** Records that the peer has stored the data and its Raft node has accepted the message. */
     public void delivered() {
-        if (end(true)) {
-            events.emit(new InternalEvent.Posted(envelope));
-        }
+        end(true, pending -> pending.add(new InternalEvent.Posted(envelope)));
     }
 
     /** Records an error response from the peer or a proxy. */
     public void rejected(RaftTransportException cause) {
-        if (end(false)) {
-            urls.unreachable(url);
-            events.postRejected(envelope, cause);
-        }
+        end(false, pending -> pending.postRejected(envelope, cause));
     }
 
     /** Records that the transfer failed without a response. If {@link #begun} was not called, nothing was written. */
     public void failed(RaftTransportException cause) {
-        if (end(false)) {
-            urls.unreachable(url);
-            events.postFailed(envelope, begun.get(), cause);
-        }
+        end(false, pending -> pending.postFailed(envelope, begun.get(), cause));
     }
 
     /**
@@ -235,12 +229,16 @@ public final class SnapshotDelivery {
         return isFirst;
     }
 
-    /** Records the end of the transfer. Returns false if it had already ended. */
-    private boolean end(boolean succeeded) {
-        boolean isFirst = markEnded();
-        if (isFirst) {
-            meter.end(succeeded, bytes.get());
+    /** Records the end of the transfer and emits its outcome, unless it had already ended. */
+    private void end(boolean succeeded, Consumer<PendingEvents> outcome) {
+        if (markEnded()) {
+            if (!succeeded) {
+                urls.unreachable(url);
+            }
+            PendingEvents pending = new PendingEvents(events);
+            pending.add(meter.finish(succeeded, bytes.get()));
+            outcome.accept(pending);
+            pending.emit();
         }
-        return isFirst;
     }
 }

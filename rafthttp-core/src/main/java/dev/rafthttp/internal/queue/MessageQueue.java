@@ -319,7 +319,21 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         report(remove(queue::drain), reason, null);
     }
 
-    /** Returns the number of calls to {@link #clear}. */
+    /**
+     * Drops all queued messages like {@link #clear}, but passes them to {@code dropped} instead of reporting them.
+     *
+     * @return the action that resumes their sources, which the caller must run
+     */
+    public Runnable discard(Consumer<Envelope> dropped) {
+        synchronized (this) {
+            clears++;
+        }
+        List<QueuedMessage> removed = remove(queue::drain);
+        removed.forEach(message -> dropped.accept(message.envelope()));
+        return () -> removed.forEach(message -> resumeSource(message, null));
+    }
+
+    /** Returns the number of calls to {@link #clear} and {@link #discard}. */
     public synchronized long clears() {
         return clears;
     }
@@ -347,11 +361,15 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     private void report(List<QueuedMessage> dropped, DropReason reason, @Nullable Throwable failure) {
         for (QueuedMessage message : dropped) {
             onDrop.accept(message.envelope(), reason);
-            if (message.backpressure != null && failure != null) {
-                message.backpressure.completeExceptionally(failure);
-            } else if (message.backpressure != null) {
-                message.backpressure.complete(null);
-            }
+            resumeSource(message, failure);
+        }
+    }
+
+    private static void resumeSource(QueuedMessage message, @Nullable Throwable failure) {
+        if (message.backpressure != null && failure != null) {
+            message.backpressure.completeExceptionally(failure);
+        } else if (message.backpressure != null) {
+            message.backpressure.complete(null);
         }
     }
 

@@ -75,8 +75,13 @@ public final class SnapshotMeter {
 
     /** Ends the transfer. {@code total} includes the bytes of both the message and the data. */
     public void end(boolean succeeded, long total) {
+        events.onEvent(finish(succeeded, total));
+    }
+
+    /** Ends the transfer like {@link #end}, but returns the event for the caller to emit. */
+    public PeerEvent finish(boolean succeeded, long total) {
         withdraw();
-        events.onEvent(new PeerEvent.SnapshotEnded(direction(), succeeded, total, clock.nanoTime() - startNanos));
+        return new PeerEvent.SnapshotEnded(direction(), succeeded, total, clock.nanoTime() - startNanos);
     }
 
     /** Removes the transfer from the status without an outcome. */

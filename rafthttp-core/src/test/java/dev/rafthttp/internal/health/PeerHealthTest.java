@@ -12,6 +12,7 @@ import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.peer.common.PeerEvents;
+import dev.rafthttp.internal.peer.common.PendingEvents;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerEvent.StreamEnd;
 import java.io.IOException;
@@ -68,7 +69,9 @@ class PeerHealthTest {
     @Test
     void shouldResetActivationTimeAfterFailedPost() {
         events.emit(new InternalEvent.Posted(message));
-        events.postFailed(message, false, new IOException("refused"));
+        PendingEvents pending = new PendingEvents(events);
+        pending.postFailed(message, false, new IOException("refused"));
+        pending.emit();
         clock.advance(Duration.ofSeconds(1));
         Instant again = clock.now();
         events.emit(new InternalEvent.Posted(message));
@@ -82,7 +85,9 @@ class PeerHealthTest {
     void shouldStayActiveWhenPostFailsWhileStreamIsAttached() {
         attach();
 
-        events.postFailed(message, false, new IOException("refused"));
+        PendingEvents pending = new PendingEvents(events);
+        pending.postFailed(message, false, new IOException("refused"));
+        pending.emit();
 
         assertThat(events.health().activeSince()).isPresent();
     }
@@ -90,7 +95,7 @@ class PeerHealthTest {
     @Test
     void shouldStayInactiveAfterClose() {
         attach();
-        events.emit(new PeerEvent.Closed());
+        events.health().close();
 
         events.emit(new InternalEvent.Posted(message));
         attach();

@@ -13,6 +13,7 @@ import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.peer.common.PeerEvents;
+import dev.rafthttp.internal.peer.common.PendingEvents;
 import dev.rafthttp.spi.PeerEvent;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -33,7 +34,9 @@ class UnreachableReportsTest {
 
     @Test
     void shouldReportOnceWhenOnePostFails() {
-        events.postFailed(Envelope.of(TestMessages.heartbeat(1)), false, new PeerUnreachableException("refused"));
+        PendingEvents pending = new PendingEvents(events);
+        pending.postFailed(Envelope.of(TestMessages.heartbeat(1)), false, new PeerUnreachableException("refused"));
+        pending.emit();
         fixture.scheduler.advance(Duration.ofSeconds(10));
 
         assertReports(1);
@@ -128,7 +131,7 @@ class UnreachableReportsTest {
         events.emit(new InternalEvent.Responsive());
         loseMessage();
 
-        events.emit(new PeerEvent.Closed());
+        events.health().close();
         fixture.scheduler.advance(Duration.ofSeconds(2));
 
         assertReports(1);

@@ -6,30 +6,29 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.events.Listeners;
 import dev.rafthttp.internal.health.PeerHealth;
 import dev.rafthttp.internal.health.PeerLog;
 import dev.rafthttp.internal.health.RaftReports;
-import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.stats.PeerStats;
-import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import java.util.List;
+import java.util.function.Consumer;
 import org.slf4j.event.Level;
 
 /**
  * Passes each event of one peer to its consumers, in this order: {@link PeerStats}, {@link PeerHealth}, {@link
  * PeerLog}, the listeners and {@link RaftReports}. The class that detects an event emits it once, and each consumer
  * decides what it means. A consumer's conclusion, such as that the peer is inactive, is another event.
+ *
+ * <p>Emit an event only after the state change that it announces. {@link PendingEvents} defers events until then.
  *
  * <p>Thread-safe. Events are consumed on the emitting thread, which must not hold a lock. No method blocks or throws.
  */
@@ -39,7 +38,9 @@ public final class PeerEvents {
     private final PeerStats stats;
     private final PeerHealth health;
     private final InternalListener listeners;
-    private final List<InternalListener> consumers;
+
+    /** The consumers that do not contribute to the status. */
+    private final List<InternalListener> observers;
 
     /** Lets the consumers emit events. */
     private final InternalListener emitter = new InternalListener() {
@@ -73,15 +74,22 @@ public final class PeerEvents {
         this.health = new PeerHealth(config, dialed, scheduler, stats::received, this::emit);
         PeerLog log = new PeerLog(local, peer, health, scheduler, outageLevel);
         this.listeners = listeners.forPeer(peer);
-        this.consumers = List.of(stats, health, log, this.listeners, reports.forPeer(peer, health, emitter));
+        this.observers = List.of(log, this.listeners, reports.forPeer(peer, health, emitter));
     }
 
     public void emit(PeerEvent event) {
-        consumers.forEach(consumer -> consumer.onEvent(event));
+        emitAll(List.of(consumer -> consumer.onEvent(event)), () -> {});
     }
 
     public void emit(InternalEvent event) {
-        consumers.forEach(consumer -> consumer.onEvent(event));
+        emitAll(List.of(consumer -> consumer.onEvent(event)), () -> {});
+    }
+
+    void emitAll(List<Consumer<InternalListener>> events, Runnable onCounted) {
+        events.forEach(event -> event.accept(stats));
+        onCounted.run();
+        events.forEach(event -> event.accept(health));
+        events.forEach(observers::forEach);
     }
 
     /** Emits {@link PeerListener#sent}, without locking or allocating. */
@@ -106,42 +114,13 @@ public final class PeerEvents {
         emit(new PeerEvent.Dropped(Direction.INBOUND, lane, envelope, reason, ""));
     }
 
-    /** Emits the drop of an outbound message that exceeds the peer's size limit, or this member's. */
-    public void tooLarge(Lane lane, Envelope envelope, int limit, boolean isPeersLimit) {
+    /** Returns the event for an outbound message that exceeds the peer's size limit, or this member's. */
+    public PeerEvent tooLarge(Lane lane, Envelope envelope, int limit, boolean isPeersLimit) {
         Message m = envelope.message();
         String detail = "the size limit on member " + (isPeersLimit ? peer : local) + " is " + limit
                 + " bytes (--max-message-bytes, or maxMessageBytes in Java)"
                 + (m.getType() == MessageType.MsgSnap ? "; send the snapshot data separately with sendSnapshot" : "");
-        emit(new PeerEvent.Dropped(Direction.OUTBOUND, lane, envelope, DropReason.TOO_LARGE, detail));
-    }
-
-    /** Emits an error response to a post or upload. The message is dropped only if the peer itself rejected it. */
-    public void postRejected(Envelope envelope, RaftTransportException cause) {
-        boolean inDoubt = cause.getCause() instanceof RejectionResponse response && !response.isDefinite();
-        emitLoss(
-                new InternalEvent.PostFailed(envelope, cause, true, inDoubt),
-                cause instanceof FrameTooLargeException ? DropReason.TOO_LARGE : DropReason.REFUSED);
-    }
-
-    /**
-     * Emits the failure of a post or upload that received no response.
-     *
-     * @param begun whether the message may have been partly written
-     */
-    public void postFailed(Envelope envelope, boolean begun, Throwable cause) {
-        emitLoss(new InternalEvent.PostFailed(envelope, cause, false, begun), DropReason.UNREACHABLE);
-    }
-
-    // The event that is reported to Raft comes last, so that the status is complete when Raft is called.
-    private void emitLoss(InternalEvent.PostFailed post, DropReason reason) {
-        if (post.inDoubt()) {
-            emit(new PeerEvent.InDoubt(Lane.PIPELINE, 1));
-            emit(post);
-        } else {
-            emit(post);
-            String detail = Failures.brief(post.cause());
-            emit(new PeerEvent.Dropped(Direction.OUTBOUND, Lane.PIPELINE, post.envelope(), reason, detail));
-        }
+        return new PeerEvent.Dropped(Direction.OUTBOUND, lane, envelope, DropReason.TOO_LARGE, detail);
     }
 
     public MemberId peer() {

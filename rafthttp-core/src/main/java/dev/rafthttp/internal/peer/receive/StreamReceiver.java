@@ -244,6 +244,8 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         try {
             decoder.decode(in, this);
         } catch (CorruptFrameException | FrameTooLargeException e) {
+            // Count the messages that preceded the invalid frame.
+            received.enter();
             events.emit(new PeerEvent.StreamFailed(type(), Direction.INBOUND, e));
             throw e;
         } finally {

@@ -15,6 +15,7 @@ import dev.rafthttp.internal.peer.common.Acknowledgement;
 import dev.rafthttp.internal.peer.common.Extensions;
 import dev.rafthttp.internal.peer.common.Incarnation;
 import dev.rafthttp.internal.peer.common.PeerEvents;
+import dev.rafthttp.internal.peer.common.PendingEvents;
 import dev.rafthttp.internal.peer.common.StreamLimits;
 import dev.rafthttp.internal.peer.common.StreamSink;
 import dev.rafthttp.internal.queue.MessageQueue;
@@ -82,6 +83,10 @@ public final class OutboundStream {
     private final Mailbox mailbox;
     private final StreamType type;
     private final PeerEvents events;
+
+    /** Shared with the lane, which emits these events once it has updated its own state. */
+    private final PendingEvents pending;
+
     private final Clock clock;
     private final StreamSink sink;
     private final FrameEncoder encoder;
@@ -174,6 +179,7 @@ public final class OutboundStream {
             Mailbox mailbox,
             StreamType type,
             PeerEvents events,
+            PendingEvents pending,
             TransportConfig config,
             Clock clock,
             StreamSink sink,
@@ -187,6 +193,7 @@ public final class OutboundStream {
         this.mailbox = mailbox;
         this.type = type;
         this.events = events;
+        this.pending = pending;
         this.clock = clock;
         this.sink = sink;
         this.encoder = encoder;
@@ -255,6 +262,7 @@ public final class OutboundStream {
         @Override
         public void ended(Throwable cause) {
             endStandby(cause);
+            pending.emit();
         }
 
         @Override
@@ -352,7 +360,7 @@ public final class OutboundStream {
         if (groups == null && envelope.group() != Envelope.NO_GROUP) {
             drop(envelope, DropReason.GROUPS_UNSUPPORTED);
         } else if (message.size() > peerMaxBytes) {
-            events.tooLarge(type.lane(), envelope, peerMaxBytes, true);
+            pending.add(events.tooLarge(type.lane(), envelope, peerMaxBytes, true));
         } else if (envelope.message().getType() == MessageType.MsgSnap && snapshots.size() >= maxSnapshots) {
             // Too many snapshots are unacknowledged. This can happen if the peer keeps the stream alive but does not
             // acknowledge its messages.
@@ -363,7 +371,7 @@ public final class OutboundStream {
     }
 
     private void drop(Envelope envelope, DropReason reason) {
-        events.dropped(type.lane(), envelope, reason);
+        pending.dropped(type.lane(), envelope, reason);
     }
 
     private void releaseDequeued() {
@@ -523,11 +531,12 @@ public final class OutboundStream {
             }
         } else if (roundTrip > 0) {
             Long posted = postedNanos;
-            events.emit(new PeerEvent.RoundTrip(
+            pending.add(new PeerEvent.RoundTrip(
                     type.lane(),
                     posted == null ? roundTrip : Math.max(1, Math.min(roundTrip, lastProgressNanos - posted))));
         }
         listener.changed();
+        pending.emit();
     }
 
     /**
@@ -538,10 +547,10 @@ public final class OutboundStream {
         boolean hasRejections = ack.rejected() > rejected;
         rejected = ack.rejected();
         if (hasRejections) {
-            events.emit(new InternalEvent.DroppedByPeer(Envelope.NO_GROUP));
+            pending.add(new InternalEvent.DroppedByPeer(Envelope.NO_GROUP));
         }
         while (!snapshots.isEmpty() && snapshots.element().number <= ack.delivered() + ack.rejected()) {
-            events.emit(new InternalEvent.SnapshotReported(
+            pending.add(new InternalEvent.SnapshotReported(
                     snapshots.remove().envelope,
                     hasRejections
                             ? Optional.of("the peer rejected one or more messages on the stream")
@@ -619,8 +628,12 @@ public final class OutboundStream {
         post(() -> listener.ended(cause));
     }
 
-    /** Finalizes the counters and releases the sink. Called once. */
-    void end(Throwable cause) {
+    /**
+     * Finalizes the counters and releases the sink. Called once.
+     *
+     * @param emit completes the lane's state change, and emits the pending events
+     */
+    void end(Throwable cause, Runnable emit) {
         boolean isFinished = state == State.BODY_ENDED && cause instanceof GracefulClose;
         state = State.ENDED;
         piece = null;
@@ -630,12 +643,13 @@ public final class OutboundStream {
             closeSink(cause);
         }
         snapshots.forEach(unacked ->
-                events.emit(new InternalEvent.SnapshotReported(unacked.envelope, Optional.of(Failures.brief(cause)))));
+                pending.add(new InternalEvent.SnapshotReported(unacked.envelope, Optional.of(Failures.brief(cause)))));
         if (counters.inDoubt() > 0) {
-            events.emit(new PeerEvent.InDoubt(type.lane(), counters.inDoubt()));
+            pending.add(new PeerEvent.InDoubt(type.lane(), counters.inDoubt()));
         }
         StreamEnd end = isFinished ? StreamEnd.GRACEFUL : StreamEnd.LOST;
-        events.emit(new PeerEvent.StreamClosed(type, Direction.OUTBOUND, cause, end));
+        pending.add(new PeerEvent.StreamClosed(type, Direction.OUTBOUND, cause, end));
+        emit.run();
         if (isFinished && !acknowledged) {
             // End the body only after the listeners have been notified, because the reader redials immediately.
             sink.end();
@@ -646,7 +660,7 @@ public final class OutboundStream {
         try {
             sink.close(cause);
         } catch (RuntimeException | Error e) {
-            events.emit(new PeerEvent.StreamFailed(type, Direction.OUTBOUND, e));
+            pending.add(new PeerEvent.StreamFailed(type, Direction.OUTBOUND, e));
         }
     }
 }

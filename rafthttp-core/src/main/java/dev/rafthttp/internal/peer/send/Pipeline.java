@@ -9,6 +9,7 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.peer.common.Incarnation;
 import dev.rafthttp.internal.peer.common.PeerEvents;
+import dev.rafthttp.internal.peer.common.PendingEvents;
 import dev.rafthttp.internal.peer.common.UrlPicker;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
@@ -199,6 +200,7 @@ public final class Pipeline {
         private final boolean isBulk;
         private final URI url;
         private final CompletableFuture<Throwable> aborted;
+        private final PendingEvents pending = new PendingEvents(events);
         private boolean begun;
         private boolean ended;
 
@@ -234,7 +236,7 @@ public final class Pipeline {
         @Override
         public void delivered() {
             end(() -> {
-                events.emit(new InternalEvent.Posted(envelope));
+                pending.add(new InternalEvent.Posted(envelope));
                 onDelivered.run();
             });
         }
@@ -243,10 +245,10 @@ public final class Pipeline {
         public void rejected(RaftTransportException cause) {
             end(() -> {
                 urls.unreachable(url);
-                events.postRejected(envelope, cause);
+                pending.postRejected(envelope, cause);
                 if (cause.getCause() instanceof RejectionResponse response
                         && RejectionReason.meansUnavailable(response.status())) {
-                    queue.clear(DropReason.STREAM_LOST);
+                    dropQueued();
                 }
             });
         }
@@ -255,9 +257,14 @@ public final class Pipeline {
         public void failed(Throwable cause) {
             end(() -> {
                 urls.unreachable(url);
-                events.postFailed(envelope, begun, cause);
-                queue.clear(DropReason.STREAM_LOST);
+                pending.postFailed(envelope, begun, cause);
+                dropQueued();
             });
+        }
+
+        private void dropQueued() {
+            queue.discard(queued -> pending.dropped(Lane.PIPELINE, queued, DropReason.STREAM_LOST))
+                    .run();
         }
 
         @SuppressWarnings("ReferenceEquality")
@@ -268,11 +275,14 @@ public final class Pipeline {
                     appendAborted = aborted == appendAborted ? null : appendAborted;
                     dequeued.release();
                     bulkInFlight -= isBulk ? 1 : 0;
-                    flusher.signal();
                     try {
                         outcome.run();
                     } finally {
-                        inFlight.decrementAndGet();
+                        // OrderedPosts may just have posted an event that drops its lane's queue, which must run first.
+                        mailbox.execute(() -> {
+                            flusher.signal();
+                            pending.emit(inFlight::decrementAndGet);
+                        });
                     }
                 }
             });

@@ -14,6 +14,7 @@ import dev.rafthttp.internal.peer.common.Extensions;
 import dev.rafthttp.internal.peer.common.Incarnation;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.common.PeerEvents;
+import dev.rafthttp.internal.peer.common.PendingEvents;
 import dev.rafthttp.internal.peer.common.StreamLimits;
 import dev.rafthttp.internal.peer.common.StreamSink;
 import dev.rafthttp.internal.peer.common.WriteScheduler;
@@ -80,6 +81,7 @@ public final class StreamWriter {
     private final Clock clock;
     private final WriteScheduler writes;
     private final PeerEvents events;
+    private final PendingEvents pending;
     private final Mailbox mailbox;
     private final Flusher flusher;
     private final @Nullable OrderedPosts posts;
@@ -128,6 +130,7 @@ public final class StreamWriter {
         this.clock = environment.scheduler();
         this.writes = environment.writeScheduler();
         this.events = events;
+        this.pending = new PendingEvents(events);
         this.queue = new MessageQueue(
                 environment.memory(),
                 config.capacities().queueMessages(),
@@ -206,10 +209,11 @@ public final class StreamWriter {
                 }
             } catch (Throwable e) {
                 // The encoder state and the number of bytes written are unknown, so the stream has to be replaced.
-                events.emit(new PeerEvent.StreamFailed(type, Direction.OUTBOUND, e));
+                pending.add(new PeerEvent.StreamFailed(type, Direction.OUTBOUND, e));
                 if (current != null) {
-                    end(stream, e, unattached);
-                    dropQueued();
+                    end(stream, e, unattached, true);
+                } else {
+                    pending.emit();
                 }
             }
         }
@@ -228,7 +232,7 @@ public final class StreamWriter {
                 // Further messages wait for the next stream, as they do during a dial.
                 phase = Phase.CONNECTING;
                 if (stream.endBody()) {
-                    end(stream, new GracefulClose(), Phase.CONNECTING);
+                    end(stream, new GracefulClose(), Phase.CONNECTING, false);
                 }
                 return false;
             }
@@ -245,6 +249,7 @@ public final class StreamWriter {
             } finally {
                 inFlight = stream.inFlight();
             }
+            pending.emit();
             if (!stream.hasPiece()) {
                 if (queue.messages() > 0 && queue.hasReadyMessage()) {
                     // All dequeued messages were dropped, so continue with the next ones.
@@ -261,14 +266,33 @@ public final class StreamWriter {
     }
 
     private void dropQueued() {
+        Runnable resumeSources = discardQueued();
+        pending.emit();
+        resumeSources.run();
+    }
+
+    /** Empties the queue, and leaves the drops pending. Returns the action that resumes the messages' sources. */
+    private Runnable discardQueued() {
         addressee = null;
-        queue.clear(closeCause == null ? DropReason.STREAM_LOST : DropReason.CLOSED);
+        DropReason reason = closeCause == null ? DropReason.STREAM_LOST : DropReason.CLOSED;
+        return queue.discard(envelope -> pending.dropped(lane, envelope, reason));
     }
 
     public OutboundStream newStream(
             StreamSink sink, FrameEncoder encoder, boolean acknowledged, Extensions extensions, StreamLimits limits) {
         return new OutboundStream(
-                new Events(), mailbox, type, events, config, clock, sink, encoder, acknowledged, extensions, limits);
+                new Events(),
+                mailbox,
+                type,
+                events,
+                pending,
+                config,
+                clock,
+                sink,
+                encoder,
+                acknowledged,
+                extensions,
+                limits);
     }
 
     /** Attaches a new stream, closing the current one first. */
@@ -291,6 +315,7 @@ public final class StreamWriter {
         standby = null;
         if (closeCause != null) {
             stream.closeSink(closeCause);
+            pending.emit();
             return;
         }
         Incarnation reader = stream.reader();
@@ -298,9 +323,8 @@ public final class StreamWriter {
         boolean hasRestarted = addressee == null ? current != null : !addressee.equals(reader);
         if (current != null) {
             // Use CONNECTING so that messages do not fall back to another lane while the stream is being replaced.
-            end(current, new PeerUnreachableException("replaced by a newer stream"), Phase.CONNECTING);
-        }
-        if (hasRestarted || (addressee == null && posts != null && posts.mayHaveMissedRestart())) {
+            end(current, new PeerUnreachableException("replaced by a newer stream"), Phase.CONNECTING, hasRestarted);
+        } else if (hasRestarted || (addressee == null && posts != null && posts.mayHaveMissedRestart())) {
             dropQueued();
         }
         addressee = reader;
@@ -373,17 +397,14 @@ public final class StreamWriter {
     private void onStreamEnded(Throwable cause) {
         if (current != null) {
             boolean isRenewal = cause instanceof GracefulClose;
-            end(current, cause, isRenewal ? Phase.CONNECTING : unattached);
-            if (!isRenewal) {
-                // Drop the queued messages. The peer's Raft node may restart before the next stream opens, and must not
-                // receive messages that were queued before the restart.
-                dropQueued();
-            }
+            // After a failure, drop the queued messages. The peer's Raft node may restart before the next stream opens,
+            // and must not receive messages that were queued before the restart.
+            end(current, cause, isRenewal ? Phase.CONNECTING : unattached, !isRenewal);
             flusher.resume();
         }
     }
 
-    private void end(OutboundStream stream, Throwable cause, Phase next) {
+    private void end(OutboundStream stream, Throwable cause, Phase next, boolean dropsQueue) {
         current = null;
         phase = closeCause == null ? next : Phase.DETACHED;
         endedNanos = clock.nanoTime();
@@ -391,8 +412,12 @@ public final class StreamWriter {
             // The peer may still be reading the failed stream, and would then reject messages on its successor.
             standby.endStandby(cause);
         }
-        stream.end(cause);
-        inFlight = 0;
+        stream.end(cause, () -> {
+            Runnable resumeSources = dropsQueue ? discardQueued() : () -> {};
+            pending.emit(() -> inFlight = 0);
+            // Resume the sources last, because a listener may close them in response to the events.
+            resumeSources.run();
+        });
     }
 
     /**
@@ -410,19 +435,30 @@ public final class StreamWriter {
 
     /** Detaches the lane after a failed dial, unless a stream is attached. */
     public void dialFailed() {
+        dialFailed(null);
+    }
+
+    /** Detaches the lane like {@link #dialFailed()}, and then emits the event, if there is one. */
+    public void dialFailed(PeerEvent.@Nullable DialFailed event) {
         mailbox.execute(() -> {
             if (posts != null) {
                 posts.dialFailed();
             }
-            detachIfUnattached();
+            detachIfUnattached(event);
         });
     }
 
-    private void detachIfUnattached() {
+    private void detachIfUnattached(@Nullable PeerEvent cause) {
+        Runnable resumeSources = () -> {};
         if (current == null && phase != Phase.DETACHED) {
             phase = Phase.DETACHED;
-            dropQueued();
+            resumeSources = discardQueued();
         }
+        if (cause != null) {
+            pending.add(cause);
+        }
+        pending.emit();
+        resumeSources.run();
     }
 
     /** {@linkplain OutboundStream#finish Finishes} the attached stream, if any. */
@@ -444,7 +480,7 @@ public final class StreamWriter {
         mailbox.execute(() -> {
             closeCause = cause;
             onStreamEnded(cause);
-            detachIfUnattached();
+            detachIfUnattached(null);
             queue.close(null);
             if (posts != null) {
                 // The member may be added again, and its new stream would not wait for this post.
@@ -475,7 +511,7 @@ public final class StreamWriter {
             } else if (mayTimeOut
                     && unattached == Phase.DETACHED
                     && nowNanos - endedNanos >= config.timers().dialTimeout().toNanos()) {
-                detachIfUnattached();
+                detachIfUnattached(null);
             }
         });
     }
