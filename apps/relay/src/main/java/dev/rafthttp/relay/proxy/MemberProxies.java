@@ -298,9 +298,7 @@ public final class MemberProxies implements AutoCloseable {
     /** Closes a member's proxy and marks the member as removed, so that its future requests are rejected. */
     public synchronized void remove(Removal removal) {
         MemberId member = removal.member();
-        if (removed.putIfAbsent(member, removal) == null) {
-            events.memberRemoved(removal);
-        }
+        boolean isFirst = removed.putIfAbsent(member, removal) == null;
         for (MemberProxy other : proxies.values()) {
             other.removePeer(member);
         }
@@ -310,6 +308,9 @@ public final class MemberProxies implements AutoCloseable {
         if (proxy != null) {
             proxy.close();
             LOG.info("removed member {} ({})", member, proxy.member().name());
+        }
+        if (isFirst) {
+            events.memberRemoved(removal);
         }
     }
 

@@ -202,8 +202,8 @@ public final class SnapshotEvents implements TransportListener {
             }
             data.addProperty("state", error.isEmpty() ? "finished" : "failed");
             running.forget(id);
-            ended.add(PROGRESS, data);
             failures.snapshotEnded(peer, group, error);
+            ended.add(PROGRESS, data);
         }
     }
 }
