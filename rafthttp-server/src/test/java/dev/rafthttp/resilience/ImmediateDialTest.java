@@ -80,11 +80,7 @@ class ImmediateDialTest {
     void shouldDialWhenNewNodeAcceptsPost() {
         dialBeforeNodeAttaches();
 
-        // The status shows a failed dial just before the lane drops its queue, so the first heartbeat may be lost.
-        await().until(() -> {
-            a.transport().send(TestMember.message(MessageType.MsgHeartbeat, 1, 2, 0));
-            return lane(a, b, Lane.PIPELINE).delivered() > 0;
-        });
+        a.transport().send(TestMember.message(MessageType.MsgHeartbeat, 1, 2, 0));
 
         awaitStreams(a, b);
     }
