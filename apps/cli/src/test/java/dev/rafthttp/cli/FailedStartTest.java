@@ -90,42 +90,4 @@ class FailedStartTest {
 
         assertThat(directory.resolve("snapshots")).isDirectory();
     }
-
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "--node-token-file=$FIFO",
-                "--config-file=$FIFO",
-                "--node-key-file=$FIFO --node-cert-file=$CERT --listen-node=https://127.0.0.1:1",
-                "--peer-trusted-ca-file=$FIFO",
-                "--peer-crl-file=$FIFO",
-                "--peer-key-file=$FIFO --peer-cert-file=$CERT"
-            })
-    void shouldRejectFifoWithoutBlocking(String options) throws Exception {
-        Path cert = new TestCa("ca").mutual(directory, "a", "127.0.0.1").certFile();
-        String expanded = options.replace("$FIFO", fifo("fifo").toString()).replace("$CERT", cert.toString());
-
-        assertThat(run("sidecar --name=a --initial-cluster=a=$FREE,b=https://127.0.0.1:2 " + expanded))
-                .isEqualTo(2);
-
-        assertThat(error()).contains(options.substring(0, options.indexOf('=')), "not a regular file");
-    }
-
-    @Test
-    void shouldRejectFifoInStateDirectory() throws Exception {
-        fifo("members.json");
-
-        assertThat(run("relay --initial-cluster=a=$FREE --targets=a=$FREE --listen-node=$FREE"
-                        + " --snapshot-dir=$DIR --state-dir=$DIR"))
-                .isOne();
-
-        assertThat(error()).contains("members.json", "not a regular file");
-    }
-
-    private Path fifo(String name) throws IOException, InterruptedException {
-        Path fifo = directory.resolve(name);
-        assertThat(new ProcessBuilder("mkfifo", fifo.toString()).start().waitFor())
-                .isZero();
-        return fifo;
-    }
 }

@@ -22,31 +22,10 @@ import org.junit.jupiter.params.provider.ValueSource;
  * decoded size.
  */
 class DecodingBudgetTest {
-    private static final int MIB = 1 << 20;
-    private static final FrameLimits LIMITS = new FrameLimits(8 * MIB);
+    static final int MIB = 1 << 20;
+    static final FrameLimits LIMITS = new FrameLimits(8 * MIB);
 
     private final RecordingSink sink = new RecordingSink();
-
-    /** Empty entries and entries with an unknown field expand more than tenfold when decoded. */
-    @ParameterizedTest
-    @ValueSource(strings = {"", "a00601"})
-    void shouldRejectEntriesWhenDecodedSizeExceedsLimit(String entry) {
-        byte[] one = bytes("%016x%s".formatted(entry.length() / 2, entry));
-        MsgAppV2Decoder decoder = new MsgAppV2Decoder(2, 1, LIMITS);
-        decoder.decode(ByteBuffer.wrap(bytes("01%016x".formatted(200_000))), sink);
-
-        long allocated = Allocation.of(() -> assertThatThrownBy(() -> {
-                    for (int i = 0; i < 200_000; i++) {
-                        decoder.decode(ByteBuffer.wrap(one), sink);
-                    }
-                })
-                .isInstanceOf(FrameTooLargeException.class)
-                .hasMessageContaining("limit of " + LIMITS.maxDecodedBytes() + " bytes"));
-
-        assertThat(sink.frames()).isEmpty();
-        // The limit is generous, because the measured allocation includes buffers, builders and discarded arrays.
-        assertThat(allocated).isLessThan(100L * MIB);
-    }
 
     @Test
     void shouldRejectExcessiveEntryCountBeforeDecoding() {
@@ -148,7 +127,7 @@ class DecodingBudgetTest {
         return frame.putLong(body.size()).put(body.asReadOnlyByteBuffer()).flip();
     }
 
-    private static byte[] bytes(String hex) {
+    static byte[] bytes(String hex) {
         return HexFormat.of().parseHex(hex);
     }
 }

@@ -99,21 +99,6 @@ class FrameBufferTest {
     }
 
     @Test
-    void shouldAllocateLittleMemoryPerLargeEntry() {
-        Entry entry = Entry.newBuilder().setData(data(1 << 20)).build();
-        int size = entry.getSerializedSize();
-        Runnable batch = () -> {
-            for (int i = 0; i < 1_000; i++) {
-                buffer.putEntry(entry, size);
-                writeAll();
-            }
-        };
-        batch.run();
-
-        assertThat(Allocation.of(batch)).as("bytes allocated for 1000 entries").isLessThan(1_000 * 100);
-    }
-
-    @Test
     void shouldNotCopyLargeData() {
         byte[] array = new byte[FrameBuffer.REFERENCE_BYTES];
         ByteString data = UnsafeByteOperations.unsafeWrap(array);
@@ -187,29 +172,6 @@ class FrameBufferTest {
         assertThat(returned).map(ByteString::copyFrom).isEqualTo(seen);
     }
 
-    @Test
-    void shouldReuseArraysAcrossLargeBatches() {
-        Entry medium = Entry.newBuilder().setData(data(4_096)).build();
-        int size = medium.getSerializedSize();
-        Runnable batch = () -> {
-            for (int i = 0; i < 64; i++) {
-                buffer.putEntry(medium, size);
-            }
-            writeAll();
-        };
-        batch.run();
-        batch.run();
-
-        assertThat(Allocation.of(batch)).isLessThan(FrameBuffer.ARRAY_BYTES / 8);
-    }
-
-    private void writeAll() {
-        while (buffer.next() != null) {
-            // Discard the buffer, as if it had been written.
-        }
-        buffer.clear();
-    }
-
     private void putEntry(Entry entry) {
         buffer.putEntry(entry, entry.getSerializedSize());
     }
@@ -232,7 +194,7 @@ class FrameBufferTest {
                 .build();
     }
 
-    private static ByteString data(int size) {
+    static ByteString data(int size) {
         byte[] bytes = new byte[size];
         for (int i = 0; i < size; i++) {
             bytes[i] = (byte) (i * 31 + i / 251);

@@ -26,13 +26,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 class GroupCodecTest {
     private static final MemberId SENDER = new MemberId(1);
     private static final FrameLimits LIMITS = new FrameLimits(1 << 20);
-    private static final int GROUPS = 10_000;
 
     private final FrameBuffer buffer = new FrameBuffer();
 
     /** Counts delivered messages. */
-    private static class Sink implements FrameDecoder.FrameSink {
-        private int count;
+    static class Sink implements FrameDecoder.FrameSink {
+        int count;
 
         @Override
         public boolean message(Message message, int encodedBytes) {
@@ -49,17 +48,17 @@ class GroupCodecTest {
         public void linkHeartbeat() {}
     }
 
-    private static FrameEncoder encoder(boolean isMsgApp) {
+    static FrameEncoder encoder(boolean isMsgApp) {
         return isMsgApp ? new MsgAppV2Encoder(1, 2, LIMITS) : new MessageEncoder();
     }
 
-    private static GroupDecoder decoder(boolean isMsgApp, int slots) {
+    static GroupDecoder decoder(boolean isMsgApp, int slots) {
 
         return new GroupDecoder(
                 isMsgApp ? new MsgAppV2Decoder(2, 1, LIMITS) : new MessageDecoder(LIMITS), SENDER, slots);
     }
 
-    private static Message heartbeat(long from, long commit) {
+    static Message heartbeat(long from, long commit) {
         return Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)
                 .setFrom(from)
@@ -130,34 +129,6 @@ class GroupCodecTest {
 
         assertThat(received).isEqualTo(sent);
         assertThat(decoder.isAtFrameBoundary()).isTrue();
-    }
-
-    @Test
-    void shouldEncodeRepeatedHeartbeatsCompactly() {
-        GroupEncoder groups = new GroupEncoder(encoder(false), GROUPS);
-        GroupDecoder decoder = decoder(false, GROUPS);
-        Sink sink = new Sink();
-        Message[] heartbeats = new Message[GROUPS];
-        Runnable round = () -> {
-            for (int i = 0; i < GROUPS; i++) {
-                int scattered = i * 7919 % GROUPS;
-                groups.encode(scattered + 1L, heartbeats[scattered], buffer);
-            }
-            groups.flush(buffer);
-        };
-        for (int i = 0; i < 2; i++) {
-            Arrays.setAll(heartbeats, group -> heartbeat(5, group));
-            round.run();
-            decoder.decode(Wire.drain(buffer).asReadOnlyByteBuffer(), sink);
-        }
-
-        round.run();
-        ByteBuffer wire = Wire.drain(buffer).asReadOnlyByteBuffer();
-        assertThat(wire.remaining()).isEqualTo(6);
-        long allocated = Allocation.of(() -> decoder.decode(wire, sink));
-
-        assertThat(sink.count).isEqualTo(3 * GROUPS);
-        assertThat(allocated).isLessThan(GROUPS);
     }
 
     @Test

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class FairConnectorTest {
-    private static final InetSocketAddress ANY_PORT = new InetSocketAddress("127.0.0.1", 0);
+    static final InetSocketAddress ANY_PORT = new InetSocketAddress("127.0.0.1", 0);
 
     private final QueuedThreadPool pool = new QueuedThreadPool();
     private final Server server = new Server(pool);
@@ -140,19 +140,6 @@ class FairConnectorTest {
         new ServerSocket(port, 1, ANY_PORT.getAddress()).close();
         assertThat(ofStopping.isClosedByPeer()).isTrue();
         assertThat(ofOther.send(get("/")).status()).isEqualTo(200);
-    }
-
-    @Test
-    void shouldCloseConnectionsAcceptedDuringStop() throws Exception {
-        for (int i = 0; i < 50; i++) {
-            FairConnector stopping = serve();
-            // Send a byte, because the handshake may have completed only for the client.
-            RawConnection late = connect(stopping).send("G");
-
-            stopping.stop();
-
-            assertThat(late.isClosedByPeer()).isTrue();
-        }
     }
 
     @Test

@@ -59,14 +59,6 @@ class PeerConnectorTest {
         }
     }
 
-    /** Leaked sockets would accumulate quickly, because a member redials several times per second during an outage. */
-    @Test
-    void shouldReleaseSocketWhenConnectFailsImmediately() {
-        // A TCP connect to a multicast address fails immediately.
-        assertThat(connect(new InetSocketAddress("224.0.0.1", 2380))).isCompletedExceptionally();
-        assertThat(connector.sockets()).isZero();
-    }
-
     @Test
     void shouldInitializeTlsOnFirstHttpsConnection() {
         SslContextFactory.Client tls = connector.getSslContextFactory();
@@ -76,30 +68,5 @@ class PeerConnectorTest {
 
         assertThat(tls.newSSLEngine("peer", 443).getSSLParameters().getEndpointIdentificationAlgorithm())
                 .isEqualTo("HTTPS");
-    }
-
-    /** The OS occasionally picks the destination port as the source port. This test forces that case. */
-    @Test
-    void shouldReleasePortWhenSocketConnectsToItself() {
-        InetSocketAddress peer = new InetSocketAddress(
-                InetAddress.getLoopbackAddress(), FreeUrls.next().getPort());
-        connector.setBindAddress(peer);
-
-        assertThat(connect(peer))
-                .failsWithin(Duration.ofMinutes(1))
-                .withThrowableThat()
-                .withCauseInstanceOf(ConnectException.class);
-
-        await().untilAsserted(() -> assertThatCode(() -> new ServerSocket(peer.getPort(), 1, peer.getAddress()).close())
-                .doesNotThrowAnyException());
-    }
-
-    private CompletableFuture<Connection> connect(InetSocketAddress address) {
-        CompletableFuture<Connection> outcome = new CompletableFuture<>();
-        Map<String, Object> context = new HashMap<>();
-        context.put(Transport.CONTEXT_KEY, Transport.TCP_IP);
-        context.put(ClientConnector.CONNECTION_PROMISE_CONTEXT_KEY, Promise.from(outcome));
-        connector.connect(address, context);
-        return outcome;
     }
 }

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Verifies that the server does not block a thread when a client never reads its response. Responses are padded so that
  * they do not fit in the socket buffers.
  */
-class UnreadResponsesTest {
+class UnreadResponsesIT {
     private static final String UNREAD = "X-Unread";
     private static final int PADDING_BYTES = 1 << 20;
     private static final int LIMIT = 1024;

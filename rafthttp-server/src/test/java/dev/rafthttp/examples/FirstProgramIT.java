@@ -8,7 +8,7 @@ import java.io.PrintStream;
 import org.junit.jupiter.api.Test;
 
 /** Runs the example program from the library tutorial. */
-class FirstProgramTest {
+class FirstProgramIT {
 
     @Test
     void shouldPrintReceivedHeartbeat() throws InterruptedException {

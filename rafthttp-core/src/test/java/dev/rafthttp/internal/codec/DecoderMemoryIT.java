@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Verifies that decoders allocate in proportion to the bytes received, not the declared length. */
-class DecoderMemoryTest {
+class DecoderMemoryIT {
     /** Fixed limits, independent of the heap size. */
     private static final FrameLimits LIMITS = new FrameLimits(512 << 20);
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Dials a host with several addresses. The connect timeout never expires, so no test can pass by waiting for it. */
-class SeveralAddressesTest {
+class SeveralAddressesIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final int HANG_UP = 0;
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Verifies that, in steady state, the encoder allocates nothing and the decoder allocates only the decoded messages.
  */
-class CodecAllocationTest {
+class CodecAllocationIT {
     private static final long LEADER = 0x8e9e05c52164694dL;
     private static final long FOLLOWER = 3;
     private static final int ENTRIES = 20_000;

@@ -12,7 +12,7 @@ import java.net.URI;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class LoopbackListenerTest {
+class LoopbackListenerIT {
     @Test
     void shouldWarnWhenRemotePeerIsAddedToLoopbackListener() {
         try (LogLines log = LogLines.named("dev.rafthttp.internal.client.LoopbackCheck");

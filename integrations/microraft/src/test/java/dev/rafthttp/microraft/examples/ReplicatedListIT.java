@@ -11,7 +11,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Runs the MicroRaft example program. */
-class ReplicatedListTest {
+class ReplicatedListIT {
 
     @Test
     void shouldReplicateListToAddedMemberAndExit() throws InterruptedException {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the thread count is independent of the number of peers. */
-class ManyPeersTest {
+class ManyPeersIT {
     private static final int PEERS = 128;
 
     private final RecordingCallback raft = new RecordingCallback();

@@ -7,7 +7,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import org.junit.jupiter.api.Test;
 
-class LoopbackUrlsTest {
+class LoopbackUrlsIT {
     /** Without the reservation, a test in another process could bind the port before the member does. */
     @Test
     void shouldReserveAllocatedPortForServer() throws IOException {

@@ -11,7 +11,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** Verifies that inbound streams leak no resources, however they end. */
-class InboundLeakTest {
+class InboundLeakIT {
     private static final int WARM_UP = 30;
     private static final int CYCLES = 500;
 

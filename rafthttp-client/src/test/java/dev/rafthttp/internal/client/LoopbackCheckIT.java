@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class LoopbackCheckTest {
+class LoopbackCheckIT {
     @ParameterizedTest
     @CsvSource(textBlock = """
             # listen,                      advertised,     peer's addresses,    warnings

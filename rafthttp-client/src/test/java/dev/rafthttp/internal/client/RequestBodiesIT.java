@@ -12,7 +12,7 @@ import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.http.HttpStatus;
 import org.junit.jupiter.api.Test;
 
-class RequestBodiesTest {
+class RequestBodiesIT {
 
     @Test
     void shouldNotRetainBodyInIdleConnection() throws Exception {

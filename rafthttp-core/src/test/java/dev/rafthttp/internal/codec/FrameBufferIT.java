@@ -1,0 +1,60 @@
+package dev.rafthttp.internal.codec;
+
+import static dev.rafthttp.internal.codec.FrameBufferTest.data;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.EntryType;
+import dev.rafthttp.raftpb.Message;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Measures the allocations of a frame buffer. */
+class FrameBufferIT {
+    private final FrameBuffer buffer = new FrameBuffer();
+
+    @Test
+    void shouldAllocateLittleMemoryPerLargeEntry() {
+        Entry entry = Entry.newBuilder().setData(data(1 << 20)).build();
+        int size = entry.getSerializedSize();
+        Runnable batch = () -> {
+            for (int i = 0; i < 1_000; i++) {
+                buffer.putEntry(entry, size);
+                writeAll();
+            }
+        };
+        batch.run();
+
+        assertThat(Allocation.of(batch)).as("bytes allocated for 1000 entries").isLessThan(1_000 * 100);
+    }
+
+    @Test
+    void shouldReuseArraysAcrossLargeBatches() {
+        Entry medium = Entry.newBuilder().setData(data(4_096)).build();
+        int size = medium.getSerializedSize();
+        Runnable batch = () -> {
+            for (int i = 0; i < 64; i++) {
+                buffer.putEntry(medium, size);
+            }
+            writeAll();
+        };
+        batch.run();
+        batch.run();
+
+        assertThat(Allocation.of(batch)).isLessThan(FrameBuffer.ARRAY_BYTES / 8);
+    }
+
+    private void writeAll() {
+        while (buffer.next() != null) {
+            // Discard the buffer, as if it had been written.
+        }
+        buffer.clear();
+    }
+}

@@ -1,0 +1,108 @@
+package dev.rafthttp.internal.http;
+
+import static dev.rafthttp.internal.http.FairConnectorTest.ANY_PORT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.testkit.RawConnection;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Races new connections against a connector that is stopping. */
+class FairConnectorIT {
+    private final QueuedThreadPool pool = new QueuedThreadPool();
+    private final Server server = new Server(pool);
+    private final UnauthenticatedExecutor unauthenticated = new UnauthenticatedExecutor(pool);
+    private final List<RawConnection> clients = new ArrayList<>();
+    private final AtomicInteger blocked = new AtomicInteger();
+    private final CountDownLatch unblock = new CountDownLatch(1);
+    private final BlockingQueue<Callback> pending = new LinkedBlockingQueue<>();
+
+    @BeforeEach
+    void start() throws Exception {
+        server.setHandler(new Handler.Abstract() {
+            @Override
+            public boolean handle(Request request, Response response, Callback callback) throws InterruptedException {
+                String path = Request.getPathInContext(request);
+                if (path.contains("/member")) {
+                    authenticate(request);
+                }
+                if (path.contains("/block")) {
+                    blocked.incrementAndGet();
+                    unblock.await();
+                }
+                if (path.contains("/async")) {
+                    pending.add(callback);
+                } else {
+                    callback.succeeded();
+                }
+                return true;
+            }
+        });
+        server.start();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        unblock.countDown();
+        clients.forEach(RawConnection::close);
+        server.stop();
+    }
+
+    @Test
+    void shouldCloseConnectionsAcceptedDuringStop() throws Exception {
+        for (int i = 0; i < 50; i++) {
+            FairConnector stopping = serve();
+            // Send a byte, because the handshake may have completed only for the client.
+            RawConnection late = connect(stopping).send("G");
+
+            stopping.stop();
+
+            assertThat(late.isClosedByPeer()).isTrue();
+        }
+    }
+
+    static void authenticate(Request request) {
+        EndPoint endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
+        ((AcceptedEndPoint) ConnectionLimiter.outermost(endPoint)).authenticated();
+    }
+
+    private FairConnector serve() throws Exception {
+        return serve(new FairConnector(server, pool, unauthenticated, new HttpConnectionFactory()));
+    }
+
+    private FairConnector serve(FairConnector connector) throws Exception {
+        connector.bind(ANY_PORT);
+        server.addConnector(connector);
+        connector.start();
+        return connector;
+    }
+
+    private RawConnection connect(FairConnector connector) {
+        RawConnection client = RawConnection.to(URI.create("http://127.0.0.1:" + connector.getLocalPort()));
+        clients.add(client);
+        return client;
+    }
+}
