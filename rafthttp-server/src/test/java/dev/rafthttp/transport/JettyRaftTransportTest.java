@@ -1,5 +1,6 @@
 package dev.rafthttp.transport;
 
+import dev.rafthttp.testkit.OsErrors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -54,7 +55,7 @@ class JettyRaftTransportTest {
 
             assertThatThrownBy(second::start)
                     .isInstanceOf(UncheckedIOException.class)
-                    .hasMessage("cannot listen on 127.0.0.1:" + taken.getLocalPort() + ": Address already in use");
+                    .hasMessage("cannot listen on 127.0.0.1:" + taken.getLocalPort() + ": " + OsErrors.addressInUse());
 
             // A short timeout is enough, because any connection dialed before the failure would already be in the
             // backlog.

@@ -1,5 +1,6 @@
 package dev.rafthttp.cli;
 
+import dev.rafthttp.testkit.OsErrors;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.fixture.TestCa;
@@ -63,7 +64,7 @@ class FailedStartTest {
                             + " --snapshot-dir=$DIR/new/snapshots"))
                     .isOne();
 
-            assertThat(error()).contains(": " + option + ": cannot listen on ", address + ": Address already in use");
+            assertThat(error()).contains(": " + option + ": cannot listen on ", address + ": " + OsErrors.addressInUse());
             assertThat(directory).isEmptyDirectory();
         }
     }

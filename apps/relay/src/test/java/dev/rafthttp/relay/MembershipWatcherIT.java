@@ -1,5 +1,6 @@
 package dev.rafthttp.relay;
 
+import dev.rafthttp.testkit.OsErrors;
 import static dev.rafthttp.relay.fixture.ListingMember.added;
 import static dev.rafthttp.relay.fixture.ListingMember.voter;
 import static dev.rafthttp.relay.fixture.Relays.A;
@@ -256,7 +257,7 @@ class MembershipWatcherIT {
         try (ServerSocket taken = new ServerSocket(moved.getPort(), 1, InetAddress.getLoopbackAddress())) {
             bothList(listedA, voter(B, moved));
 
-            relay.awaitUnrouted(B, ":" + taken.getLocalPort() + ": Address already in use");
+            relay.awaitUnrouted(B, ":" + taken.getLocalPort() + ": " + OsErrors.addressInUse());
             assertThat(relay.awaitMember(B).frontends()).isEqualTo(listedB.peerUrls());
         }
 

@@ -1,5 +1,6 @@
 package dev.rafthttp.relay;
 
+import dev.rafthttp.testkit.OsErrors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -241,7 +242,7 @@ class RelayApiIT {
                     request("PUT", "/v1/members/b", member("b", occupant.url(), Relays.freeUrl()));
             assertThat(httpResponse.statusCode()).isEqualTo(409);
             assertThat(error(httpResponse))
-                    .isEqualTo("cannot listen on " + occupant.url() + ": Address already in use");
+                    .isEqualTo("cannot listen on " + occupant.url() + ": " + OsErrors.addressInUse());
 
             httpResponse = request("PUT", "/v1/members/a", member("a", occupant.url(), target.url()));
             assertThat(httpResponse.statusCode()).isEqualTo(409);

@@ -1,5 +1,6 @@
 package dev.rafthttp.relay;
 
+import dev.rafthttp.testkit.OsErrors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
@@ -54,10 +55,10 @@ class RelayStartTest {
 
             assertThatExceptionOfType(CannotRunException.class)
                     .isThrownBy(() -> startAndClose(options(frontend, real, Relays.freeUrl(), "second")))
-                    .withMessage("cannot listen on " + frontend + ": Address already in use");
+                    .withMessage("cannot listen on " + frontend + ": " + OsErrors.addressInUse());
             assertThatExceptionOfType(CannotRunException.class)
                     .isThrownBy(() -> startAndClose(options(Relays.freeUrl(), real, node, "second")))
-                    .withMessage("cannot listen on " + node + ": Address already in use");
+                    .withMessage("cannot listen on " + node + ": " + OsErrors.addressInUse());
 
             assertThat(target.wasDialed()).isFalse();
         }

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar;
 
+import dev.rafthttp.testkit.OsErrors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
@@ -33,7 +34,7 @@ class SidecarStartTest extends SidecarPair {
 
             assertThatExceptionOfType(CannotRunException.class)
                     .isThrownBy(() -> start(options))
-                    .withMessage("cannot listen on " + nodeA + ": Address already in use");
+                    .withMessage("cannot listen on " + nodeA + ": " + OsErrors.addressInUse());
 
             assertThat(peer.wasDialed()).isFalse();
         }
@@ -48,7 +49,7 @@ class SidecarStartTest extends SidecarPair {
             assertThatExceptionOfType(CannotRunException.class)
                     .isThrownBy(() -> start(options))
                     .withMessageContaining("cannot listen on")
-                    .withMessageContaining("Address already in use");
+                    .withMessageContaining(OsErrors.addressInUse());
 
             assertThat(peer.wasDialed()).isFalse();
         }

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.testkit.OsErrors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -98,7 +99,7 @@ class RaftHttpServerTest {
 
             assertThatThrownBy(server::bind)
                     .isInstanceOf(UncheckedIOException.class)
-                    .hasMessage("cannot listen on 127.0.0.1:" + taken.getLocalPort() + ": Address already in use");
+                    .hasMessage("cannot listen on 127.0.0.1:" + taken.getLocalPort() + ": " + OsErrors.addressInUse());
 
             assertThat(server.urls()).isEmpty();
             new ServerSocket(port).close();

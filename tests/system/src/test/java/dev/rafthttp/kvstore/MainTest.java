@@ -1,5 +1,6 @@
 package dev.rafthttp.kvstore;
 
+import dev.rafthttp.testkit.OsErrors;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.kvstore.command.StopSignal;
@@ -136,7 +137,7 @@ class MainTest {
             assertThat(node(directory, sidecar.url().toString(), kv)).isEqualTo(1);
 
             assertThat(text(err))
-                    .isEqualTo("kvstore node: cannot listen for client requests on " + kv + ": Address already in use"
+                    .isEqualTo("kvstore node: cannot listen for client requests on " + kv + ": " + OsErrors.addressInUse()
                             + System.lineSeparator());
             assertThat(sessions).hasValue(0);
         }
