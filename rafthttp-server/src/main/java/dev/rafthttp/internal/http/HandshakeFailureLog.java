@@ -1,5 +1,7 @@
 package dev.rafthttp.internal.http;
 
+import java.net.SocketException;
+import java.io.EOFException;
 import dev.rafthttp.internal.tls.PeerNotAllowedException;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogText;
@@ -64,6 +66,10 @@ final class HandshakeFailureLog implements SslHandshakeListener {
                 if (cause instanceof CertificateNotYetValidException) {
                     return NOT_YET_VALID;
                 }
+            }
+            // The C library translates "Broken pipe", so recognize a socket's failure by its type as well.
+            if (failure.getCause() instanceof EOFException || failure.getCause() instanceof SocketException) {
+                return CLOSED;
             }
             return Arrays.stream(values())
                     .filter(reason -> reason.pattern.matcher(detail).find())

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.http;
 
+import org.eclipse.jetty.io.EofException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.fixture.VirtualScheduler;
@@ -80,6 +81,16 @@ class HandshakeFailureLogTest {
                 .asString()
                 .hasSizeLessThan(600)
                 .doesNotContain("\n", "\u001b");
+    }
+
+    @Test
+    void shouldRecognizeClosedConnectionWhenErrorTextIsTranslated() {
+        EofException write = new EofException(new IOException("Tubo roto"));
+
+        handshakes.log(
+                new InetSocketAddress("192.0.2.7", 1), new SSLHandshakeException(write.getMessage()).initCause(write));
+
+        assertThat(log.warnings()).singleElement().asString().contains("client closed the connection");
     }
 
     @Test
