@@ -614,10 +614,19 @@
           <!-- Each test JVM derives its port range from the fork number. -->
           <argLine>${test.jvm.arguments} ${test.jit} -Dtest.fork=${surefire.forkNumber}</argLine>
           <forkCount>${test.forks}</forkCount>
+          <!-- The user's JVM options could conflict with ours. Set test.jvm.arguments to pass options to the tests. -->
+          <excludedEnvironmentVariables>
+            <variable>JAVA_TOOL_OPTIONS</variable>
+            <variable>JDK_JAVA_OPTIONS</variable>
+            <variable>_JAVA_OPTIONS</variable>
+            <variable>NOTIFY_SOCKET</variable>
+          </excludedEnvironmentVariables>
           <trimStackTrace>false</trimStackTrace>
           <!-- Writes test output to target/surefire-reports/CLASS-output.txt. -->
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
           <systemPropertyVariables>
+            <!-- With an empty hosts file, only localhost resolves, and no test waits for a name server. -->
+            <jdk.net.hosts.file>/dev/null</jdk.net.hosts.file>
             <logback.configurationFile>dev/rafthttp/testkit/logback.xml</logback.configurationFile>
             <rafthttp.version>${project.version}</rafthttp.version>
           </systemPropertyVariables>

@@ -1,5 +1,6 @@
 package dev.rafthttp.testkit;
 
+import java.util.regex.Pattern;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -95,6 +96,12 @@ public final class Command {
     /** Clears the environment. Must be called before {@link #env}. */
     public Command withoutInheritedEnv() {
         builder.environment().clear();
+        return this;
+    }
+
+    /** Removes the inherited variables whose names match. Must be called before {@link #env}. */
+    Command withoutEnv(Pattern names) {
+        builder.environment().keySet().removeIf(names.asMatchPredicate());
         return this;
     }
 

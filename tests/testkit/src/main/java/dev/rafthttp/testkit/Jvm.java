@@ -1,5 +1,6 @@
 package dev.rafthttp.testkit;
 
+import java.util.regex.Pattern;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,7 +25,16 @@ public final class Jvm {
 
     private static final String LOG_CONFIGURATION = "-Dlogback.configurationFile=dev/rafthttp/testkit/logback.xml";
 
+    /** The variables that configure a JVM or rafthttp. A child JVM does not inherit them from the user. */
+    private static final Pattern USER_VARIABLES = Pattern.compile(
+            "RAFTHTTP_.*|KVSTORE_.*|JAVA_OPTS|JAVA_TOOL_OPTIONS|JDK_JAVA_OPTIONS|_JAVA_OPTIONS|NOTIFY_SOCKET");
+
     private Jvm() {}
+
+    /** Returns a command that runs a source file, without the test classes and their logging configuration. */
+    public static Command source(Path file) {
+        return java(List.of(), classPathWithoutTests(), file.toString(), List.of());
+    }
 
     /** Returns a command that runs the main method of a class. */
     public static Command main(List<String> options, Class<?> main, List<String> arguments) {
@@ -65,6 +75,6 @@ public final class Jvm {
     private static Command java(List<String> options, String classPath, String main, List<String> arguments) {
         return Command.of(Stream.of(List.of(JAVA), QUICK, options, List.of("-cp", classPath, main), arguments)
                 .flatMap(List::stream)
-                .toList());
+                .toList()).withoutEnv(USER_VARIABLES);
     }
 }

@@ -76,8 +76,7 @@ class LogsTest {
                 }
                 """);
 
-        Command.Result result = Command.of(
-                        Jvm.JAVA, "-XX:TieredStopAtLevel=1", "-cp", Jvm.classPathWithoutTests(), program)
+        Command.Result result = Jvm.source(program)
                 .run();
 
         assertThat(result.stderr().lines()).singleElement().asString().endsWith("WARN  [main] early wrong");
