@@ -1,5 +1,6 @@
 package dev.rafthttp.examples;
 
+import dev.rafthttp.testkit.ClosedPort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.ClusterId;
@@ -25,7 +26,7 @@ class EmbeddedMetricsTest {
 
     private static void addPeer(JettyRaftTransport transport) {
         transport.start();
-        transport.addPeer(MemberId.parse("2"), List.of(URI.create("http://127.0.0.1:1")));
+        transport.addPeer(MemberId.parse("2"), List.of(ClosedPort.URL));
     }
 
     @Test

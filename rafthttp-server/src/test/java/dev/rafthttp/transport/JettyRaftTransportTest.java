@@ -1,5 +1,6 @@
 package dev.rafthttp.transport;
 
+import dev.rafthttp.testkit.ClosedPort;
 import dev.rafthttp.testkit.OsErrors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -76,7 +77,7 @@ class JettyRaftTransportTest {
                         .hasMessage("transport for member 1 is already started");
 
                 assertThat(transport.urls()).isEqualTo(urls);
-                transport.addPeer(new MemberId(2), List.of(URI.create("http://127.0.0.1:1")));
+                transport.addPeer(new MemberId(2), List.of(ClosedPort.URL));
                 assertThat(transport.status().peers()).hasSize(1);
             }
         }
@@ -148,7 +149,7 @@ class JettyRaftTransportTest {
                         JettyRaftTransport.builder(new MemberId(2), CLUSTER).build(callback)) {
             transport.start();
             sender.start();
-            transport.addPeer(new MemberId(2), List.of(URI.create("http://127.0.0.1:1")));
+            transport.addPeer(new MemberId(2), List.of(ClosedPort.URL));
             sender.addPeer(ID, transport.urls());
             Set<String> waiting = ConcurrentHashMap.newKeySet();
             try {

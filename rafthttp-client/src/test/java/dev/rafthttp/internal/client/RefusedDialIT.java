@@ -167,7 +167,7 @@ class RefusedDialIT extends DialFixture {
         await().during(Duration.ofMillis(300)).until(() -> log.texts().size() == 1);
         assertThat(log.texts())
                 .allSatisfy(line -> assertThat(line)
-                        .contains("peer b2 cannot be reached at http://127.0.0.1:9")
+                        .contains("peer b2 cannot be reached at " + NOWHERE)
                         .contains("Connection refused"));
     }
 

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.client;
 
+import dev.rafthttp.testkit.ClosedPort;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
@@ -30,8 +31,8 @@ final class Transports {
     static final MemberId REMOTE = MemberId.parse("b2");
     static final ClusterId CLUSTER = ClusterId.parse("c1");
 
-    /** A URL on which nothing listens. Port 9 is privileged, so no test can bind it by accident. */
-    static final URI NOWHERE = URI.create("http://127.0.0.1:9");
+    /** A URL on which nothing listens. */
+    static final URI NOWHERE = ClosedPort.URL;
 
     private Transports() {}
 

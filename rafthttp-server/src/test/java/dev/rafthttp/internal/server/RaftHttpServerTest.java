@@ -102,7 +102,7 @@ class RaftHttpServerTest {
                     .hasMessage("cannot listen on 127.0.0.1:" + taken.getLocalPort() + ": " + OsErrors.addressInUse());
 
             assertThat(server.urls()).isEmpty();
-            new ServerSocket(port).close();
+            new ServerSocket(port, 1, first.getAddress()).close();
         }
     }
 

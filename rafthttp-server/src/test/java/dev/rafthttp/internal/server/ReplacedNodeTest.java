@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.testkit.ClosedPort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.ClusterId;
@@ -58,7 +59,7 @@ class ReplacedNodeTest {
                     }
                 })
                 .build(raft);
-        transport.addPeer(ReceivingMember.PEER, List.of(URI.create("http://127.0.0.1:1")));
+        transport.addPeer(ReceivingMember.PEER, List.of(ClosedPort.URL));
         transport.start();
         peer = new DialingPeer(transport.urls().get(0));
     }

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.testkit.ClosedPort;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -60,7 +61,7 @@ class UploadServletTest {
                 .snapshotReceiver(new FileSnapshotStore(directory))
                 .build(new RecordingCallback());
         budget = TransportInternals.of(member).runtime().environment().memory().requests();
-        member.addPeer(ReceivingMember.PEER, List.of(URI.create("http://127.0.0.1:9")));
+        member.addPeer(ReceivingMember.PEER, List.of(ClosedPort.URL));
         member.start();
         peer = new DialingPeer(member.urls().get(0));
         // Retry, because a busy member responds with 202 before it has created the upload.
@@ -125,7 +126,7 @@ class UploadServletTest {
     @Test
     void shouldAcceptPartWhenAnotherPeerExhaustsQuota() throws IOException {
         MemberId greedy = new MemberId(3);
-        member.addPeer(greedy, List.of(URI.create("http://127.0.0.1:9")));
+        member.addPeer(greedy, List.of(ClosedPort.URL));
         Quota share = peer(greedy).unauthenticatedRequests();
         try (Quota.Charge held = share.open();
                 DialingPeer other = new DialingPeer(member.urls().get(0))) {

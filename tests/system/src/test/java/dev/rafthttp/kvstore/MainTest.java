@@ -1,5 +1,6 @@
 package dev.rafthttp.kvstore;
 
+import dev.rafthttp.testkit.ClosedPort;
 import dev.rafthttp.testkit.OsErrors;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -114,7 +115,7 @@ class MainTest {
     void shouldExitCleanlyWhenNodeIsStopped(@TempDir Path directory) {
         stop.raise();
 
-        assertThat(node(directory, "http://127.0.0.1:1")).isZero();
+        assertThat(node(directory, ClosedPort.URL.toString())).isZero();
 
         assertThat(directory.resolve("data/raft.db")).exists();
     }
