@@ -1,5 +1,6 @@
 package dev.rafthttp.examples;
 
+import dev.rafthttp.testkit.Timeouts;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -89,7 +90,7 @@ class OwnFormatTest {
     }
 
     private static JettyRaftTransport.Builder member(MemberId id) {
-        return JettyRaftTransport.builder(id, new ClusterId(1)).listen("127.0.0.1", 0);
+        return JettyRaftTransport.builder(id, new ClusterId(1)).unreachableTimeout(Timeouts.LONG).listen("127.0.0.1", 0);
     }
 
     @AfterEach

@@ -38,7 +38,7 @@ class DeadPeerIT {
     @Test
     void shouldReportUnreachableWhenListenerNeverReads() throws IOException {
         try (ServerSocket mute = new ServerSocket(0, 64, InetAddress.getLoopbackAddress());
-                TestMember sender = new TestMember(1, (lane, message) -> {})) {
+                TestMember sender = new TestMember(1, (lane, message) -> {}, TestMember::productionTimers)) {
             long start = System.nanoTime();
             sender.transport().addPeer(PEER, List.of(URI.create("http://127.0.0.1:" + mute.getLocalPort())));
             expectUnreachable(sender, start, "a listener that never reads");
@@ -51,7 +51,7 @@ class DeadPeerIT {
         try (ChildProcess peer =
                         Jvm.main(List.of(), PausedProcess.class, List.of()).startPiped(directory.resolve("log"));
                 BufferedReader out = peer.process().inputReader();
-                TestMember sender = new TestMember(1, (lane, message) -> {})) {
+                TestMember sender = new TestMember(1, (lane, message) -> {}, TestMember::productionTimers)) {
             URI url = URI.create(out.readLine());
             sender.transport().addPeer(PEER, List.of(url));
             awaitAttached(sender);
@@ -119,7 +119,7 @@ class DeadPeerIT {
         private PausedProcess() {}
 
         public static void main(String[] args) throws InterruptedException {
-            TestMember member = new TestMember(2, (lane, message) -> {});
+            TestMember member = new TestMember(2, (lane, message) -> {}, TestMember::productionTimers);
             // Use an unreachable URL, because this process never needs to dial the sender.
             member.transport().addPeer(new MemberId(1), List.of(URI.create("http://127.0.0.1:1")));
             System.out.println(member.url());

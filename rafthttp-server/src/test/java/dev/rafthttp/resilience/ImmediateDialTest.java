@@ -29,7 +29,7 @@ class ImmediateDialTest {
     private final TestMember b = new TestMember(
             2,
             (lane, message) -> {},
-            builder -> builder.unreachableTimeout(Duration.ofMinutes(1)).listener(id -> this::recordStart));
+            builder -> builder.listener(id -> this::recordStart));
 
     private void recordStart(PeerEvent event) {
         if (event instanceof PeerEvent.Started started) {

@@ -1,5 +1,6 @@
 package dev.rafthttp.resilience;
 
+import dev.rafthttp.testkit.Timeouts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -83,12 +84,10 @@ final class MisbehavingGroups implements RaftCallback {
     }
 
     private JettyRaftTransport start(MemberId id) {
-        JettyRaftTransport transport = JettyRaftTransport.builder(id, new ClusterId(1))
+        JettyRaftTransport transport = JettyRaftTransport.builder(id, new ClusterId(1)).unreachableTimeout(Timeouts.LONG)
                 .listen("127.0.0.1", 0)
                 .groups(true)
                 .maxMemoryBytes(BUDGET_BYTES)
-                .streamTimeout(TIMEOUT)
-                .unreachableTimeout(TIMEOUT)
                 .build(this);
         transport.start();
         return transport;

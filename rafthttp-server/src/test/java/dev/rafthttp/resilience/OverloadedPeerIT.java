@@ -19,7 +19,7 @@ class OverloadedPeerIT extends ProxyFixture {
     private final List<String> requests = new CopyOnWriteArrayList<>();
 
     OverloadedPeerIT() throws IOException {
-        super(builder -> builder.streamTimeout(TIMEOUT));
+        super(builder -> TestMember.productionTimers(builder).streamTimeout(TIMEOUT));
         proxy.filter = (headers, body) -> requests.add(headers);
     }
 

@@ -114,7 +114,7 @@ class PeerStateIT {
 
     private JettyRaftTransport.Builder withStore(JettyRaftTransport.Builder builder, long id) {
         // Uploads are cleaned up four times per snapshot timeout.
-        return builder.snapshotReceiver(new FileSnapshotStore(directory.resolve("snapshots-" + id)))
+        return TestMember.productionTimers(builder).snapshotReceiver(new FileSnapshotStore(directory.resolve("snapshots-" + id)))
                 .snapshotTimeout(Duration.ofSeconds(10));
     }
 

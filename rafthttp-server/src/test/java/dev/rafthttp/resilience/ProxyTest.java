@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 /** Tests a proxy that rejects chunked requests and bodies above 1 MB. */
 class ProxyTest extends ProxyFixture {
     ProxyTest() throws IOException {
-        super(builder -> builder.streamTimeout(TIMEOUT).unreachableTimeout(TIMEOUT));
+        super(builder -> builder);
     }
 
     @Test

@@ -27,9 +27,8 @@ class SwappedAddressesTest {
     private static final int MESSAGES = 20;
 
     private final Queue<Message> atOthers = new ConcurrentLinkedQueue<>();
-    // A long timeout ensures that posts are rejected instead of timing out.
     private final TestMember one =
-            new TestMember(1, (lane, message) -> {}, config -> config.unreachableTimeout(Duration.ofSeconds(20)));
+            new TestMember(1, (lane, message) -> {});
     private final TestMember two = new TestMember(2, (lane, message) -> atOthers.add(message));
     private final TestMember three = new TestMember(3, (lane, message) -> atOthers.add(message));
 

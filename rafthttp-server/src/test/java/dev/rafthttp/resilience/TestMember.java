@@ -1,5 +1,7 @@
 package dev.rafthttp.resilience;
 
+import dev.rafthttp.internal.config.Timers;
+import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -27,7 +29,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 
-/** A transport on an ephemeral port, with a recording callback. */
+/** A transport on an ephemeral port, with a recording callback and long timeouts. */
 final class TestMember implements RaftCallback, AutoCloseable {
     private final MemberId id;
     private final JettyRaftTransport transport;
@@ -61,11 +63,16 @@ final class TestMember implements RaftCallback, AutoCloseable {
         this.inbox = inbox;
         this.backpressure = new Backpressure(message -> inbox.accept(Lane.PIPELINE, message));
         transport = configured
-                .apply(JettyRaftTransport.builder(this.id, new ClusterId(0xcafe)))
+                .apply(JettyRaftTransport.builder(this.id, new ClusterId(0xcafe)).unreachableTimeout(Timeouts.LONG))
                 .listen("127.0.0.1", 0)
                 .listener(new LaneMetrics())
                 .build(this);
         transport.start();
+    }
+
+    /** Restores the default unreachable, dial and stream timeouts, for a test that depends on them. */
+    static JettyRaftTransport.Builder productionTimers(JettyRaftTransport.Builder builder) {
+        return builder.unreachableTimeout(Timers.DEFAULT_UNREACHABLE_TIMEOUT);
     }
 
     static Message message(MessageType type, long from, long to, long index) {

@@ -1,5 +1,6 @@
 package dev.rafthttp.transport;
 
+import dev.rafthttp.testkit.Timeouts;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -62,6 +63,6 @@ class DeferredWritesTest {
     }
 
     private static JettyRaftTransport.Builder member(long id) {
-        return JettyRaftTransport.builder(new MemberId(id), new ClusterId(1)).listen("127.0.0.1", 0);
+        return JettyRaftTransport.builder(new MemberId(id), new ClusterId(1)).unreachableTimeout(Timeouts.LONG).listen("127.0.0.1", 0);
     }
 }

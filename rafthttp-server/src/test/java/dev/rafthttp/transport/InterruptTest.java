@@ -1,5 +1,6 @@
 package dev.rafthttp.transport;
 
+import dev.rafthttp.testkit.Timeouts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -127,7 +128,7 @@ class InterruptTest {
     }
 
     private static JettyRaftTransport.Builder builder(MemberId id) {
-        return JettyRaftTransport.builder(id, new ClusterId(1))
+        return JettyRaftTransport.builder(id, new ClusterId(1)).unreachableTimeout(Timeouts.LONG)
                 .listen("127.0.0.1", 0)
                 .closeTimeout(TIMEOUT);
     }

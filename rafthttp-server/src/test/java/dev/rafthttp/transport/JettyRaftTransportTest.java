@@ -1,5 +1,6 @@
 package dev.rafthttp.transport;
 
+import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.testkit.ClosedPort;
 import dev.rafthttp.testkit.OsErrors;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -43,7 +44,7 @@ class JettyRaftTransportTest {
     }
 
     private static JettyRaftTransport.Builder builder() {
-        return JettyRaftTransport.builder(ID, CLUSTER).closeTimeout(Duration.ofSeconds(2));
+        return JettyRaftTransport.builder(ID, CLUSTER).unreachableTimeout(Timeouts.LONG).closeTimeout(Duration.ofSeconds(2));
     }
 
     @Test
@@ -142,11 +143,11 @@ class JettyRaftTransportTest {
                 .setFrom(2)
                 .setTo(1)
                 .build();
-        try (JettyRaftTransport transport = JettyRaftTransport.builder(ID, CLUSTER)
+        try (JettyRaftTransport transport = JettyRaftTransport.builder(ID, CLUSTER).unreachableTimeout(Timeouts.LONG)
                         .listen("127.0.0.1", 0)
                         .build(raft);
                 JettyRaftTransport sender =
-                        JettyRaftTransport.builder(new MemberId(2), CLUSTER).build(callback)) {
+                        JettyRaftTransport.builder(new MemberId(2), CLUSTER).unreachableTimeout(Timeouts.LONG).build(callback)) {
             transport.start();
             sender.start();
             transport.addPeer(new MemberId(2), List.of(ClosedPort.URL));

@@ -1,5 +1,6 @@
 package dev.rafthttp.transport;
 
+import dev.rafthttp.testkit.Timeouts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -30,7 +31,7 @@ class SendListTest {
     private final JettyRaftTransport two = member(2).build(receiver);
 
     private static JettyRaftTransport.Builder member(long id) {
-        return JettyRaftTransport.builder(new MemberId(id), new ClusterId(0xcafe))
+        return JettyRaftTransport.builder(new MemberId(id), new ClusterId(0xcafe)).unreachableTimeout(Timeouts.LONG)
                 .listen("127.0.0.1", 0);
     }
 

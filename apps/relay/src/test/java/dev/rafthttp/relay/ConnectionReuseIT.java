@@ -57,7 +57,7 @@ class ConnectionReuseIT {
         URI frontend = URI.create("https://" + Relays.freeUrl().getAuthority());
         try (Relay relay = new Relay(Relays.following(Relays.options(
                 new Topology(Relays.CLUSTER, Optional.empty(), Optional.empty(), Optional.of(tls)),
-                TransportSettings.DEFAULT,
+                Relays.SETTINGS,
                 Experiment.NONE,
                 Relays.member(Relays.A, frontend, member.url()))))) {
             relay.start();

@@ -38,7 +38,7 @@ final class DiscoveringRelay implements AutoCloseable {
                 ApiSettings.plain(Relays.freeUrl()),
                 Duration.ofSeconds(2),
                 Storage.in(state),
-                TransportSettings.DEFAULT,
+                Relays.SETTINGS,
                 Experiment.NONE);
         relay = new Relay(options);
         relay.start();

@@ -81,7 +81,7 @@ class ForwardedMessagesIT {
                 ApiSettings.plain(Relays.freeUrl()),
                 Duration.ofSeconds(2),
                 directory,
-                TransportSettings.DEFAULT,
+                Relays.SETTINGS,
                 Experiment.NONE)));
         frontendsOfA = frontends;
         frontendsOfC = frontends;
@@ -111,7 +111,7 @@ class ForwardedMessagesIT {
                 ApiSettings.plain(Relays.freeUrl()),
                 Duration.ofSeconds(2),
                 directory.resolve(local.toString()),
-                TransportSettings.DEFAULT,
+                Relays.SETTINGS,
                 Experiment.NONE)));
     }
 

@@ -24,7 +24,7 @@ class ForwarderIT {
     private final URI frontend = Relays.freeUrl();
     private final Relay relay = new Relay(Relays.options(
             Relays.forwarding("GET:/one", "GET:/two", "GET:/slow", "GET:/again", "HEAD:/version", "POST:/other"),
-            TransportSettings.DEFAULT,
+            Relays.SETTINGS,
             Experiment.NONE,
             Relays.member(Relays.A, frontend, origin.url())));
 

@@ -82,7 +82,7 @@ class ForwardingAccessIT {
 
     /** Starts a relay and returns its listener for member a. */
     private URI start(boolean hasUplink, MemberBinding binding) {
-        return start(hasUplink, binding, TransportSettings.DEFAULT);
+        return start(hasUplink, binding, Relays.SETTINGS);
     }
 
     private URI start(boolean hasUplink, MemberBinding binding, TransportSettings settings) {
@@ -182,7 +182,7 @@ class ForwardingAccessIT {
                 .withConnections(64)
                 .withConnectionsPerMember(8)
                 .withHeaderTimeout(Duration.ofMinutes(1));
-        URI listener = start(hasUplink, MemberBinding.BY_HOST, TransportSettings.DEFAULT.withAccess(limits));
+        URI listener = start(hasUplink, MemberBinding.BY_HOST, Relays.SETTINGS.withAccess(limits));
         List<RawConnection> renewals = new ArrayList<>();
         List<RawConnection> idle = new ArrayList<>();
         try (RawConnection post = connect(listener, ofB).send("POST /raft HTTP/1.1\n")) {

@@ -25,7 +25,7 @@ class ForwardingLimitIT {
     private final RespondingOrigin origin = new RespondingOrigin();
     private final URI frontend = Relays.freeUrl();
     private final RelayOptions options = Relays.options(
-            TransportSettings.DEFAULT.withAccess(LIMITS),
+            Relays.SETTINGS.withAccess(LIMITS),
             Relays.member(Relays.A, frontend, origin.url()),
             Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl()));
     private final Relay relay = new Relay(options);

@@ -48,7 +48,7 @@ class MembershipTest {
             new EventLog(),
             new RelayThreads(),
             Duration.ofSeconds(2),
-            TransportSettings.DEFAULT,
+            Relays.SETTINGS,
             Optional.empty(),
             new StagingDirectory(new TestReceiver(Path.of("unused"), (snapshot, data) -> RaftCallback.ACCEPTED)),
             Relays.trustingVerifier());

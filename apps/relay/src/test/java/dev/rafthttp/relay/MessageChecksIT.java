@@ -38,7 +38,7 @@ class MessageChecksIT {
     private final List<String> tapped = new CopyOnWriteArrayList<>();
     private final Relay relay = new Relay(
             Relays.options(
-                    TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(Duration.ofSeconds(30))),
+                    Relays.SETTINGS,
                     Experiment.NONE.withFaults(),
                     Relays.member(Relays.A, frontendOfA, a.url()),
                     Relays.member(Relays.B, frontendOfB, b.url())),

@@ -276,7 +276,7 @@ class PostIT extends RelayFixture {
     void shouldApplyConfiguredMessageLimit() {
         URI other = Relays.freeUrl();
         RelayMember otherB = Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl());
-        TransportSettings limits = TransportSettings.DEFAULT.with(builder -> builder.maxMessageBytes(1 << 10));
+        TransportSettings limits = Relays.SETTINGS.with(builder -> builder.maxMessageBytes(1 << 10));
         try (Relay limited = new Relay(Relays.options(limits, Relays.member(Relays.A, other, origin.url()), otherB))) {
             limited.start();
             try (RawConnection above = RawConnection.to(other)) {

@@ -58,7 +58,7 @@ class RelayApiIT {
                 ApiSettings.plain(Relays.freeUrl()),
                 Duration.ofSeconds(2),
                 state,
-                TransportSettings.DEFAULT,
+                Relays.SETTINGS,
                 Experiment.NONE);
         relay = new Relay(options);
         relay.start();
@@ -141,7 +141,7 @@ class RelayApiIT {
                 new ApiSettings(socket, Optional.of(TokenFile.read(file)), Optional.empty()),
                 Duration.ofSeconds(2),
                 state.resolve("guarded"),
-                TransportSettings.DEFAULT,
+                Relays.SETTINGS,
                 Experiment.NONE))) {
             guarded.start();
 

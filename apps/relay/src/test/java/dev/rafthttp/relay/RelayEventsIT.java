@@ -58,7 +58,7 @@ class RelayEventsIT {
                 ApiSettings.plain(api),
                 Duration.ofSeconds(2),
                 directory,
-                TransportSettings.DEFAULT,
+                Relays.SETTINGS,
                 Experiment.NONE));
         running.add(relay);
         relay.start();

@@ -38,7 +38,7 @@ class RelayLoopIT {
                 ApiSettings.plain(Relays.freeUrl()),
                 Duration.ofSeconds(2),
                 directory,
-                TransportSettings.DEFAULT,
+                Relays.SETTINGS,
                 Experiment.NONE));
         relay.start();
     }

@@ -1,5 +1,6 @@
 package dev.rafthttp.relay;
 
+import dev.rafthttp.testkit.Timeouts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -34,7 +35,7 @@ class RelayOutageIT {
     private final RelayOptions options = Relays.options(members.toArray(RelayMember[]::new));
 
     private JettyRaftTransport start(RelayMember member) {
-        JettyRaftTransport transport = JettyRaftTransport.builder(member.id(), Relays.CLUSTER)
+        JettyRaftTransport transport = JettyRaftTransport.builder(member.id(), Relays.CLUSTER).unreachableTimeout(Timeouts.LONG)
                 .peerDialect(Dialect.ETCD)
                 .listen(member.nextHop().getHost(), member.nextHop().getPort())
                 .build(envelope -> RaftCallback.ACCEPTED);

@@ -200,7 +200,7 @@ class RelayRotationIT {
         Relay relay = new Relay(Relays.options(
                 new Topology(Relays.CLUSTER, local, uplink, Optional.of(tls)),
                 // Prevent streams from timing out under load.
-                TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(TIMEOUT)),
+                Relays.SETTINGS,
                 Experiment.NONE,
                 Relays.member(Relays.A, frontendOfA, toA),
                 Relays.member(Relays.B, frontendOfB, toB)));

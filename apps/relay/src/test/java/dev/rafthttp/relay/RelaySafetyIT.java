@@ -26,7 +26,7 @@ class RelaySafetyIT {
 
     private static RelayOptions options(Experiment experiment) {
         return Relays.options(
-                TransportSettings.DEFAULT,
+                Relays.SETTINGS,
                 experiment,
                 Relays.member(Relays.A, Relays.freeUrl(), URI.create("http://127.0.0.1:9")));
     }

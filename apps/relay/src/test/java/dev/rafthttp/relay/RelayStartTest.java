@@ -34,7 +34,7 @@ class RelayStartTest {
                 ApiSettings.plain(node),
                 Duration.ofSeconds(2),
                 directory.resolve(state),
-                TransportSettings.DEFAULT,
+                Relays.SETTINGS,
                 Experiment.NONE);
     }
 

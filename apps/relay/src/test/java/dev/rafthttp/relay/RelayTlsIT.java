@@ -86,7 +86,7 @@ class RelayTlsIT {
                 ApiSettings.plain(node),
                 Duration.ofSeconds(2),
                 directory.resolve("state"),
-                TransportSettings.DEFAULT,
+                Relays.SETTINGS,
                 Experiment.NONE));
         relay.start();
     }
@@ -189,7 +189,7 @@ class RelayTlsIT {
         PeerTls tls = ca.mutual(directory, "beside", "127.0.0.1").withBinding(MemberBinding.BY_HOST);
         RelayOptions besideB = Relays.options(
                 new Topology(Relays.CLUSTER, Optional.of(Relays.B), Optional.of(uplink), Optional.of(tls)),
-                TransportSettings.DEFAULT,
+                Relays.SETTINGS,
                 Experiment.NONE,
                 Relays.member(Relays.A, secureUrl(), secureUrl()),
                 Relays.member(Relays.B, frontendOfB, secureUrl()));

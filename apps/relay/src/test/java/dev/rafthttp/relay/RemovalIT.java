@@ -41,7 +41,7 @@ class RemovalIT {
     private void start(Topology topology, URI frontend, URI nextHopOfA, URI nextHopOfB) {
         RelayOptions options = Relays.options(
                 topology,
-                TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(TIMEOUT)),
+                Relays.SETTINGS,
                 Experiment.NONE,
                 Relays.member(Relays.A, frontend, nextHopOfA),
                 Relays.member(Relays.B, Relays.freeUrl(), nextHopOfB));

@@ -25,7 +25,7 @@ class RequestTargetIT {
     private final URI frontend = Relays.freeUrl();
     private final Relay relay = new Relay(Relays.options(
             Relays.forwarding("GET:/debug/*"),
-            TransportSettings.DEFAULT,
+            Relays.SETTINGS,
             Experiment.NONE,
             Relays.member(Relays.A, frontend, origin.url()),
             Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl())));

@@ -53,7 +53,8 @@ class StreamLoopIT {
                 ApiSettings.plain(Relays.freeUrl()),
                 Duration.ofSeconds(2),
                 directory.resolve(name),
-                TransportSettings.DEFAULT,
+                // A request that loops may end only when its dial times out.
+TransportSettings.DEFAULT,
                 Experiment.NONE));
         relay.start();
         return relay;

@@ -182,8 +182,7 @@ class UplinkEncodingIT {
     private RelayOptions relay(MemberId local, URI uplink, URI toA, URI toB, PeerEncoding encoding) {
         RelayOptions options = Relays.options(
                 new Topology(Relays.CLUSTER, Optional.of(local), Optional.of(uplink), Optional.empty()),
-                TransportSettings.DEFAULT
-                        .with(builder -> builder.unreachableTimeout(TIMEOUT))
+                Relays.SETTINGS
                         .withEncoding(encoding),
                 Experiment.NONE,
                 Relays.member(A, frontendOfA, toA),

@@ -101,7 +101,7 @@ class UplinkProxyIT {
                         PeerPaths.ETCD,
                         true,
                         Optional.of(proxy.url())),
-                TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(TIMEOUT)),
+                Relays.SETTINGS,
                 Experiment.NONE,
                 Relays.member(Relays.A, frontendOfA, toA),
                 Relays.member(Relays.B, frontendOfB, toB));

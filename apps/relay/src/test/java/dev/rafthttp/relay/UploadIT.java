@@ -1,5 +1,6 @@
 package dev.rafthttp.relay;
 
+import static dev.rafthttp.relay.fixture.Relays.SETTINGS;
 import static dev.rafthttp.relay.fixture.Relays.A;
 import static dev.rafthttp.relay.fixture.Relays.B;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -57,8 +58,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests snapshots that member b posts to member a, which the relays transfer over the uplink as resumable uploads. */
 class UploadIT {
-    private static final TransportSettings SETTINGS =
-            TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(Duration.ofMinutes(1)));
     private static final Message MESSAGE = Message.newBuilder()
             .setType(MessageType.MsgSnap)
             .setFrom(B.value())

@@ -149,7 +149,7 @@ class PeersIT extends SidecarPair {
     void shouldRejectEtcdDialectWhenChecksumsAreOn() throws Exception {
         a(optionsOfA()
                 .withTransport(
-                        TransportSettings.DEFAULT.withEncoding(new PeerEncoding(Checksums.ON, Optional.empty()))));
+                        optionsOfA().transport().withEncoding(new PeerEncoding(Checksums.ON, Optional.empty()))));
 
         assertThat(amend(etcd(voter(C, nowhere)))).contains("--peer-checksums");
         assertThat(peers()).containsExactly("b");

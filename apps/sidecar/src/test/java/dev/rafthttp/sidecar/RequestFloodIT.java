@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar;
 
+import dev.rafthttp.admin.config.TransportSettings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -50,14 +51,15 @@ class RequestFloodIT extends SidecarPair {
     @ParameterizedTest
     @EnumSource
     void shouldAcceptNodeAndMemberAndCarryMessagesDuringFlood(Load load) throws Exception {
-        start(optionsOfB());
+        // The flood must not make a stream exceed the production timeouts.
+        start(optionsOfB().withTransport(TransportSettings.DEFAULT));
         FutureTask<Void> flood = new FutureTask<>(() -> flood(load == Load.HEALTH_CHECKS ? nodeB : peerB, load));
         new Thread(flood, "flood").start();
         try {
             await().until(() -> responses.get() > 2 * CONNECTIONS);
 
             TestNode node = attach(optionsOfB());
-            a();
+            a(optionsOfA().withTransport(TransportSettings.DEFAULT));
             awaitStreams();
             for (long index = 1; index <= 200; index++) {
                 send(index, index);

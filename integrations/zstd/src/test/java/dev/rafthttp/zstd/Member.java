@@ -1,5 +1,6 @@
 package dev.rafthttp.zstd;
 
+import dev.rafthttp.testkit.Timeouts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -39,10 +40,8 @@ final class Member implements RaftCallback, AutoCloseable {
         this.id = new MemberId(id);
         // Use long timeouts, so that streams do not time out on a busy machine.
         transport = configured
-                .apply(JettyRaftTransport.builder(this.id, new ClusterId(0xcafe))
-                        .listen("127.0.0.1", 0)
-                        .streamTimeout(TIMEOUT)
-                        .unreachableTimeout(TIMEOUT))
+                .apply(JettyRaftTransport.builder(this.id, new ClusterId(0xcafe)).unreachableTimeout(Timeouts.LONG)
+                        .listen("127.0.0.1", 0))
                 .build(this);
         beforeStart.accept(transport);
         transport.start();

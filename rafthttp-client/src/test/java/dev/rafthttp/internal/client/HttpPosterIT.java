@@ -175,7 +175,7 @@ class HttpPosterIT {
             mayEnd.acquireUninterruptibly();
             throw new SocketException("test finished");
         });
-        start(config(), peer.url());
+        start(config().readTimeout(Duration.ofSeconds(5)), peer.url());
 
         // Send a message that is larger than the socket send and receive buffers combined.
         manager.send(app(1, 48 << 20));

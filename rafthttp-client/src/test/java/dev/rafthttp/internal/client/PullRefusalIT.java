@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.client;
 
+import dev.rafthttp.testkit.Timeouts;
 import static dev.rafthttp.internal.client.ScriptedPeer.POST;
 import static dev.rafthttp.internal.client.ScriptedPeer.PULL_MESSAGE;
 import static dev.rafthttp.internal.client.ScriptedPeer.PULL_MSGAPP;
@@ -33,7 +34,7 @@ class PullRefusalIT extends DialFixture {
     /** Returns a configuration that redials quickly, except after a permanent rejection. */
     private static TestConfig fastRedialConfig() {
         return pullConfig()
-                .pullStreams(Duration.ofSeconds(20), Duration.ofMillis(1))
+                .pullStreams(Timeouts.LONG, Duration.ofMillis(1))
                 .redial(Duration.ofMillis(1), Duration.ofMillis(1), NEVER);
     }
 

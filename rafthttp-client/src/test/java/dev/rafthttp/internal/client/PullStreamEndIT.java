@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.client;
 
+import dev.rafthttp.testkit.Timeouts;
 import static dev.rafthttp.internal.client.ScriptedPeer.PULL_MESSAGE;
 import static dev.rafthttp.internal.client.ScriptedPeer.PULL_MSGAPP;
 import static dev.rafthttp.internal.client.Transports.LOCAL;
@@ -257,7 +258,7 @@ class PullStreamEndIT {
         peer.on(PULL_MSGAPP, (headers, in, out) -> {
             out.write(ReceivedHeaders.ascii("HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n"));
         });
-        start(pullConfig().pullStreams(Duration.ofSeconds(20), pause));
+        start(pullConfig().pullStreams(Timeouts.LONG, pause));
 
         await().until(() -> dials.size() >= 6);
         assertPauses(dials, pause);
@@ -271,7 +272,7 @@ class PullStreamEndIT {
             dials.add(System.nanoTime());
             out.write(ReceivedHeaders.ascii("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n"));
         });
-        start(pullConfig().pullStreams(Duration.ofSeconds(20), pause));
+        start(pullConfig().pullStreams(Timeouts.LONG, pause));
 
         await().until(() -> dials.size() >= 6);
         assertPauses(dials, pause);
@@ -345,7 +346,7 @@ class PullStreamEndIT {
     @Test
     @Tag("stress")
     void shouldNotLeakResourcesAcrossRedials() throws IOException {
-        start(pullConfig().pullStreams(Duration.ofSeconds(20), Duration.ofMillis(1)));
+        start(pullConfig().pullStreams(Timeouts.LONG, Duration.ofMillis(1)));
         peer.awaitResponse(Lane.MSGAPP);
         redial(20);
         await().until(() -> peer.open() == 2);

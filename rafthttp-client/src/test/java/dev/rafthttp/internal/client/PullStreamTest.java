@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.client;
 
+import dev.rafthttp.testkit.Timeouts;
 import static dev.rafthttp.internal.client.ScriptedPeer.PULL_MESSAGE;
 import static dev.rafthttp.internal.client.ScriptedPeer.PULL_MSGAPP;
 import static dev.rafthttp.internal.client.Transports.LOCAL;
@@ -114,10 +115,9 @@ class PullStreamTest {
         MemberId reader = new MemberId(GoldenStream.READER);
         peer.writeStreams(reader.toString());
         manager = new SendingTransport(
-                TestConfig.of(reader, new ClusterId(0xc1))
+                TestConfig.withLongTimeouts(reader, new ClusterId(0xc1))
                         .peerDialect(Dialect.ETCD)
-                        .dialTimeout(Duration.ofSeconds(10))
-                        .pullStreams(Duration.ofSeconds(20), Duration.ofMillis(10))
+                        .pullStreams(Timeouts.LONG, Duration.ofMillis(10))
                         .build(),
                 raft);
         manager.addPeer(new MemberId(GoldenStream.WRITER), List.of(peer.url()));

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.client;
 
+import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.testkit.ClosedPort;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
@@ -38,19 +39,16 @@ final class Transports {
 
     /** Returns a configuration with fast redials, generous timeouts and probing effectively disabled. */
     static TestConfig config() {
-        return TestConfig.of(LOCAL, CLUSTER)
+        return TestConfig.withLongTimeouts(LOCAL, CLUSTER)
                 .peerUrls(List.of(URI.create("http://10.0.0.1:2380"), URI.create("http://10.0.0.2:2380")))
                 .linkHeartbeatInterval(Duration.ofMillis(50))
-                .streamTimeout(Duration.ofSeconds(20))
-                .unreachableTimeout(Duration.ofSeconds(20))
-                .dialTimeout(Duration.ofSeconds(10))
                 .redial(Duration.ofMillis(10), Duration.ofMillis(40), Duration.ofMillis(100))
                 .probeInterval(Duration.ofMinutes(10));
     }
 
     /** Returns {@link #config} with etcd's dialect. */
     static TestConfig pullConfig() {
-        return config().peerDialect(Dialect.ETCD).pullStreams(Duration.ofSeconds(20), Duration.ofMillis(10));
+        return config().peerDialect(Dialect.ETCD).pullStreams(Timeouts.LONG, Duration.ofMillis(10));
     }
 
     static PeerManager started(TestConfig config, RaftCallback reports, URI... urls) {

@@ -154,7 +154,7 @@ class BatchPostTest {
     void shouldNotLogErrorWhenServerClosesWithPendingPost() throws IOException {
         try (LogLines errors = LogLines.of(Mailbox.class);
                 ReceivingMember receiver =
-                        new ReceivingMember(builder -> builder.unreachableTimeout(Duration.ofMinutes(1))
+                        new ReceivingMember(builder -> builder
                                 .acknowledgements(Duration.ofMillis(100), Duration.ofSeconds(30)));
                 DialingPeer peer = new DialingPeer(receiver.url())) {
             receiver.backpressure.holdWhen(message -> true);

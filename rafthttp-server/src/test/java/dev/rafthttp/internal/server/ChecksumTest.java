@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the handling of data corrupted in transit. */
 class ChecksumTest {
-    private final ReceivingMember member = new ReceivingMember(builder -> builder.streamTimeout(Duration.ofMinutes(1)));
+    private final ReceivingMember member = new ReceivingMember();
     private final LogLines log = LogLines.named("dev.rafthttp");
     private final Frames frames = new Frames(StreamType.MESSAGE);
 

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.testkit.Timeouts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -110,7 +111,7 @@ class ClosingTest {
     }
 
     private static JettyRaftTransport.Builder builder(Duration closeTimeout) {
-        return JettyRaftTransport.builder(LOCAL, new ClusterId(0xcafe)).closeTimeout(closeTimeout);
+        return JettyRaftTransport.builder(LOCAL, new ClusterId(0xcafe)).unreachableTimeout(Timeouts.LONG).closeTimeout(closeTimeout);
     }
 
     private static Message.Builder message(MessageType type) {

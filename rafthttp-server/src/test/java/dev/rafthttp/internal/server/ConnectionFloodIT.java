@@ -27,7 +27,7 @@ class ConnectionFloodIT {
 
     private final List<DialingPeer> clients = new ArrayList<>();
     private ReceivingMember member =
-            new ReceivingMember(builder -> builder.access(LOW_LIMITS).streamTimeout(Duration.ofMinutes(1)));
+            new ReceivingMember(builder -> builder.access(LOW_LIMITS));
 
     @AfterEach
     void close() throws IOException {

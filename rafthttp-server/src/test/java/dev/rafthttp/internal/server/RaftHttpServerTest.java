@@ -34,7 +34,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class RaftHttpServerTest {
-    private static final TransportConfig CONFIG = TestConfig.of(new MemberId(1), new ClusterId(0xcafe))
+    private static final TransportConfig CONFIG = TestConfig.withLongTimeouts(new MemberId(1), new ClusterId(0xcafe))
             .closeTimeout(Duration.ofSeconds(2))
             .build();
 

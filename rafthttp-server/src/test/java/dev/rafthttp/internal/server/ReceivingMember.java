@@ -120,9 +120,8 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     ReceivingMember(
             MemberId id, MemberId peer, Dialect dialect, TransportHooks coupler, UnaryOperator<TestConfig> configured) {
         this.dialect = dialect;
-        // A long timeout keeps streams open on a busy machine.
         TransportConfig config = configured
-                .apply(TestConfig.of(id, new ClusterId(0xcafe)).streamTimeout(Duration.ofMinutes(1)))
+                .apply(TestConfig.withLongTimeouts(id, new ClusterId(0xcafe)))
                 .build();
         received = config.memory();
         TransportListener streams = coupler instanceof TransportListener listener ? listener : TransportListener.NONE;

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.testkit.ClosedPort;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -42,9 +43,8 @@ class ReplacedNodeTest {
 
     @BeforeEach
     void start() throws IOException {
-        transport = JettyRaftTransport.builder(ReceivingMember.ID, new ClusterId(0xcafe))
+        transport = JettyRaftTransport.builder(ReceivingMember.ID, new ClusterId(0xcafe)).unreachableTimeout(Timeouts.LONG)
                 .listen("127.0.0.1", 0)
-                .streamTimeout(Duration.ofMinutes(1))
                 .snapshotReceiver(new SnapshotReceiver() {
                     @Override
                     public Path directory() {

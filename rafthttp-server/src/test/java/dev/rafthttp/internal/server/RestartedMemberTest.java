@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.testkit.Timeouts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -24,8 +25,7 @@ import org.junit.jupiter.api.Test;
 /** Tests that a restarted member can reopen its stream while an unauthenticated client is using its ID. */
 class RestartedMemberTest {
     private static JettyRaftTransport started(MemberId id, RecordingCallback raft, int port) {
-        JettyRaftTransport transport = JettyRaftTransport.builder(id, new ClusterId(0xcafe))
-                .streamTimeout(Duration.ofMinutes(5))
+        JettyRaftTransport transport = JettyRaftTransport.builder(id, new ClusterId(0xcafe)).unreachableTimeout(Timeouts.LONG)
                 .listen("127.0.0.1", port)
                 .build(raft);
         transport.start();

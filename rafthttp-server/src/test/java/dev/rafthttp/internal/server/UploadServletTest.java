@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.testkit.ClosedPort;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -52,9 +53,8 @@ class UploadServletTest {
     private final String location;
 
     UploadServletTest(@TempDir Path directory) throws IOException {
-        member = JettyRaftTransport.builder(ReceivingMember.ID, new ClusterId(0xcafe))
+        member = JettyRaftTransport.builder(ReceivingMember.ID, new ClusterId(0xcafe)).unreachableTimeout(Timeouts.LONG)
                 .compression(deflate)
-                .streamTimeout(Duration.ofMinutes(1))
                 .snapshotTimeout(Duration.ofMinutes(5))
                 .listen("127.0.0.1", 0)
                 .maxMemoryBytes(256 << 20)

@@ -71,7 +71,7 @@ class MemberProxiesTest {
                 new EventLog(),
                 threads,
                 Duration.ofSeconds(2),
-                TransportSettings.DEFAULT,
+                Relays.SETTINGS,
                 Optional.empty(),
                 new StagingDirectory(new TestReceiver(Path.of("unused"), (snapshot, data) -> RaftCallback.ACCEPTED)),
                 Relays.trustingVerifier());

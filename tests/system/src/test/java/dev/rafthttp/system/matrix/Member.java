@@ -1,5 +1,6 @@
 package dev.rafthttp.system.matrix;
 
+import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
@@ -176,13 +177,14 @@ final class Member implements RaftCallback, AutoCloseable {
     }
 
     private JettyRaftTransport.Builder builder() {
-        // Use long timeouts so that streams do not time out on a heavily loaded machine.
+        // A buffering proxy is detected only when a dial times out.
+        Duration unreachable = row.has(Route.BUFFERING_PROXY) ? Duration.ofSeconds(4) : Timeouts.LONG;
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(id, new ClusterId(0xcafe))
                 .peerDialect(row.get(Dialect.class))
                 .groups(row.has(Groups.MANY_GROUPS))
                 .checksums(checksums())
                 .snapshotReceiver(row.has(Store.FILE_STORE) ? store : new CustomStore())
-                .unreachableTimeout(Duration.ofSeconds(isUnequal ? 5 : 4))
+                .unreachableTimeout(unreachable.plusSeconds(isUnequal ? 1 : 0))
                 .streamTimeout(Duration.ofSeconds(isUnequal ? 40 : 30));
         if (row.has(Hosting.OWN_SERVER)) {
             builder.listen(HOST, address.getPort());
