@@ -35,74 +35,32 @@ class FairConnectorIT {
     private final QueuedThreadPool pool = new QueuedThreadPool();
     private final Server server = new Server(pool);
     private final UnauthenticatedExecutor unauthenticated = new UnauthenticatedExecutor(pool);
-    private final List<RawConnection> clients = new ArrayList<>();
-    private final AtomicInteger blocked = new AtomicInteger();
-    private final CountDownLatch unblock = new CountDownLatch(1);
-    private final BlockingQueue<Callback> pending = new LinkedBlockingQueue<>();
 
     @BeforeEach
     void start() throws Exception {
-        server.setHandler(new Handler.Abstract() {
-            @Override
-            public boolean handle(Request request, Response response, Callback callback) throws InterruptedException {
-                String path = Request.getPathInContext(request);
-                if (path.contains("/member")) {
-                    authenticate(request);
-                }
-                if (path.contains("/block")) {
-                    blocked.incrementAndGet();
-                    unblock.await();
-                }
-                if (path.contains("/async")) {
-                    pending.add(callback);
-                } else {
-                    callback.succeeded();
-                }
-                return true;
-            }
-        });
         server.start();
     }
 
     @AfterEach
     void stop() throws Exception {
-        unblock.countDown();
-        clients.forEach(RawConnection::close);
         server.stop();
     }
 
     @Test
     void shouldCloseConnectionsAcceptedDuringStop() throws Exception {
         for (int i = 0; i < 50; i++) {
-            FairConnector stopping = serve();
-            // Send a byte, because the handshake may have completed only for the client.
-            RawConnection late = connect(stopping).send("G");
+            FairConnector stopping = new FairConnector(server, pool, unauthenticated, new HttpConnectionFactory());
+            stopping.bind(ANY_PORT);
+            server.addConnector(stopping);
+            stopping.start();
+            try (RawConnection late = RawConnection.to(URI.create("http://127.0.0.1:" + stopping.getLocalPort()))) {
+                // Send a byte, because the handshake may have completed only for the client.
+                late.send("G");
 
-            stopping.stop();
+                stopping.stop();
 
-            assertThat(late.isClosedByPeer()).isTrue();
+                assertThat(late.isClosedByPeer()).isTrue();
+            }
         }
-    }
-
-    static void authenticate(Request request) {
-        EndPoint endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
-        ((AcceptedEndPoint) ConnectionLimiter.outermost(endPoint)).authenticated();
-    }
-
-    private FairConnector serve() throws Exception {
-        return serve(new FairConnector(server, pool, unauthenticated, new HttpConnectionFactory()));
-    }
-
-    private FairConnector serve(FairConnector connector) throws Exception {
-        connector.bind(ANY_PORT);
-        server.addConnector(connector);
-        connector.start();
-        return connector;
-    }
-
-    private RawConnection connect(FairConnector connector) {
-        RawConnection client = RawConnection.to(URI.create("http://127.0.0.1:" + connector.getLocalPort()));
-        clients.add(client);
-        return client;
     }
 }
