@@ -807,6 +807,28 @@
             </configuration>
           </plugin>
         </plugins>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-failsafe-plugin</artifactId>
+              <version>3.6.0</version>
+              <configuration>
+                <classpathDependencyExcludes>
+                  <exclude>com.google.protobuf:protobuf-java</exclude>
+                  <exclude>com.google.protobuf:protobuf-java-util</exclude>
+                </classpathDependencyExcludes>
+                <additionalClasspathDependencies>
+                  <dependency>
+                    <groupId>com.google.protobuf</groupId>
+                    <artifactId>protobuf-java-util</artifactId>
+                    <version>${protobuf.newest.version}</version>
+                  </dependency>
+                </additionalClasspathDependencies>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
       </build>
     </profile>
     <profile>
