@@ -1,6 +1,5 @@
 package dev.rafthttp.examples;
 
-import dev.rafthttp.testkit.ClosedPort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.ClusterId;
@@ -9,11 +8,11 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.metrics.export.MicrometerMetrics;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
+import dev.rafthttp.testkit.ClosedPort;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.micrometer.core.instrument.Metrics;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
-import java.net.URI;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -1,6 +1,5 @@
 package dev.rafthttp.examples;
 
-import dev.rafthttp.testkit.Timeouts;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -20,6 +19,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.URI;
@@ -90,7 +90,9 @@ class OwnFormatTest {
     }
 
     private static JettyRaftTransport.Builder member(MemberId id) {
-        return JettyRaftTransport.builder(id, new ClusterId(1)).unreachableTimeout(Timeouts.LONG).listen("127.0.0.1", 0);
+        return JettyRaftTransport.builder(id, new ClusterId(1))
+                .unreachableTimeout(Timeouts.LONG)
+                .listen("127.0.0.1", 0);
     }
 
     @AfterEach

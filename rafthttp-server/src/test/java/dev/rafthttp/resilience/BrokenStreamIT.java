@@ -60,9 +60,14 @@ class BrokenStreamIT {
         Random random = new Random(SEED);
         boolean isPush = dialect == Dialect.PUSH;
         int cuts = isPush ? CUTS : ETCD_CUTS;
-        try (TestMember receiver = new TestMember(RECEIVER, this::receive, builder -> TestMember.productionTimers(builder).peerDialect(dialect));
-                TestMember sender =
-                        new TestMember(SENDER, (lane, message) -> {}, builder -> TestMember.productionTimers(builder).peerDialect(dialect));
+        try (TestMember receiver = new TestMember(
+                        RECEIVER,
+                        this::receive,
+                        builder -> TestMember.productionTimers(builder).peerDialect(dialect));
+                TestMember sender = new TestMember(
+                        SENDER,
+                        (lane, message) -> {},
+                        builder -> TestMember.productionTimers(builder).peerDialect(dialect));
                 // Place the TCP proxy in front of the member that accepts the streams.
                 TcpProxy link = new TcpProxy(isPush ? receiver.url() : sender.url())) {
             receiver.addPeer(sender, isPush ? sender.url() : link.url());

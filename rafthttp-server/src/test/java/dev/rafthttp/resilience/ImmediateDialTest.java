@@ -9,7 +9,6 @@ import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -26,10 +25,8 @@ class ImmediateDialTest {
     private final CompletableFuture<Void> finished = new CompletableFuture<>();
     private final List<Boolean> startedAsRemote = new CopyOnWriteArrayList<>();
     private final TestMember a = new TestMember(1, (lane, message) -> {}, builder -> builder.scheduler(timer));
-    private final TestMember b = new TestMember(
-            2,
-            (lane, message) -> {},
-            builder -> builder.listener(id -> this::recordStart));
+    private final TestMember b =
+            new TestMember(2, (lane, message) -> {}, builder -> builder.listener(id -> this::recordStart));
 
     private void recordStart(PeerEvent event) {
         if (event instanceof PeerEvent.Started started) {

@@ -38,8 +38,10 @@ class LeakIT {
     }
 
     private void startAndClose() {
-        try (TestMember a = new TestMember(1, (lane, message) -> received.incrementAndGet(), TestMember::productionTimers);
-                TestMember b = new TestMember(2, (lane, message) -> received.incrementAndGet(), TestMember::productionTimers)) {
+        try (TestMember a =
+                        new TestMember(1, (lane, message) -> received.incrementAndGet(), TestMember::productionTimers);
+                TestMember b = new TestMember(
+                        2, (lane, message) -> received.incrementAndGet(), TestMember::productionTimers)) {
             b.addPeer(a, a.url());
             a.addPeer(b, b.url());
             expectDelivery(a, 2);
@@ -48,8 +50,10 @@ class LeakIT {
 
     @Test
     void shouldNotLeakWhenPeersAreAddedAndRemoved() {
-        try (TestMember a = new TestMember(1, (lane, message) -> received.incrementAndGet(), TestMember::productionTimers);
-                TestMember b = new TestMember(2, (lane, message) -> received.incrementAndGet(), TestMember::productionTimers)) {
+        try (TestMember a =
+                        new TestMember(1, (lane, message) -> received.incrementAndGet(), TestMember::productionTimers);
+                TestMember b = new TestMember(
+                        2, (lane, message) -> received.incrementAndGet(), TestMember::productionTimers)) {
             Runnable addAndRemove = () -> {
                 b.addPeer(a, a.url());
                 a.addPeer(b, b.url());

@@ -1,6 +1,5 @@
 package dev.rafthttp.resilience;
 
-import dev.rafthttp.testkit.Timeouts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,6 +14,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.time.Duration;
 import java.util.List;
@@ -84,7 +84,8 @@ final class MisbehavingGroups implements RaftCallback {
     }
 
     private JettyRaftTransport start(MemberId id) {
-        JettyRaftTransport transport = JettyRaftTransport.builder(id, new ClusterId(1)).unreachableTimeout(Timeouts.LONG)
+        JettyRaftTransport transport = JettyRaftTransport.builder(id, new ClusterId(1))
+                .unreachableTimeout(Timeouts.LONG)
                 .listen("127.0.0.1", 0)
                 .groups(true)
                 .maxMemoryBytes(BUDGET_BYTES)

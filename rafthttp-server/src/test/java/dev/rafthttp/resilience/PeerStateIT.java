@@ -114,7 +114,8 @@ class PeerStateIT {
 
     private JettyRaftTransport.Builder withStore(JettyRaftTransport.Builder builder, long id) {
         // Uploads are cleaned up four times per snapshot timeout.
-        return TestMember.productionTimers(builder).snapshotReceiver(new FileSnapshotStore(directory.resolve("snapshots-" + id)))
+        return TestMember.productionTimers(builder)
+                .snapshotReceiver(new FileSnapshotStore(directory.resolve("snapshots-" + id)))
                 .snapshotTimeout(Duration.ofSeconds(10));
     }
 

@@ -32,9 +32,14 @@ class SlowCallbackIT {
 
     @Test
     void shouldApplyBackpressureWithoutInboundDropsWhenRaftBlocks() {
-        try (TestMember receiver = new TestMember(2, this::receive, config -> TestMember.productionTimers(config).streamTimeout(STREAM_TIMEOUT));
-                TestMember sender =
-                        new TestMember(1, (lane, message) -> {}, config -> TestMember.productionTimers(config).streamTimeout(STREAM_TIMEOUT))) {
+        try (TestMember receiver = new TestMember(
+                        2,
+                        this::receive,
+                        config -> TestMember.productionTimers(config).streamTimeout(STREAM_TIMEOUT));
+                TestMember sender = new TestMember(
+                        1,
+                        (lane, message) -> {},
+                        config -> TestMember.productionTimers(config).streamTimeout(STREAM_TIMEOUT))) {
             receiver.backpressure.holdWhen(message -> message.getType() == MessageType.MsgApp);
             receiver.addPeer(sender, sender.url());
             sender.addPeer(receiver, receiver.url());

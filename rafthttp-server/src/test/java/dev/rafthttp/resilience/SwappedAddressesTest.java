@@ -27,8 +27,7 @@ class SwappedAddressesTest {
     private static final int MESSAGES = 20;
 
     private final Queue<Message> atOthers = new ConcurrentLinkedQueue<>();
-    private final TestMember one =
-            new TestMember(1, (lane, message) -> {});
+    private final TestMember one = new TestMember(1, (lane, message) -> {});
     private final TestMember two = new TestMember(2, (lane, message) -> atOthers.add(message));
     private final TestMember three = new TestMember(3, (lane, message) -> atOthers.add(message));
 

@@ -1,7 +1,5 @@
 package dev.rafthttp.resilience;
 
-import dev.rafthttp.internal.config.Timers;
-import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -11,11 +9,13 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.Backpressure;
+import dev.rafthttp.internal.config.Timers;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.util.ArrayDeque;
@@ -63,7 +63,8 @@ final class TestMember implements RaftCallback, AutoCloseable {
         this.inbox = inbox;
         this.backpressure = new Backpressure(message -> inbox.accept(Lane.PIPELINE, message));
         transport = configured
-                .apply(JettyRaftTransport.builder(this.id, new ClusterId(0xcafe)).unreachableTimeout(Timeouts.LONG))
+                .apply(JettyRaftTransport.builder(this.id, new ClusterId(0xcafe))
+                        .unreachableTimeout(Timeouts.LONG))
                 .listen("127.0.0.1", 0)
                 .listener(new LaneMetrics())
                 .build(this);

@@ -1,6 +1,5 @@
 package dev.rafthttp.transport;
 
-import dev.rafthttp.testkit.Timeouts;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -14,6 +13,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.testkit.Timeouts;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
@@ -63,6 +63,8 @@ class DeferredWritesTest {
     }
 
     private static JettyRaftTransport.Builder member(long id) {
-        return JettyRaftTransport.builder(new MemberId(id), new ClusterId(1)).unreachableTimeout(Timeouts.LONG).listen("127.0.0.1", 0);
+        return JettyRaftTransport.builder(new MemberId(id), new ClusterId(1))
+                .unreachableTimeout(Timeouts.LONG)
+                .listen("127.0.0.1", 0);
     }
 }

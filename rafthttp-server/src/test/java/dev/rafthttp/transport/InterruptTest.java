@@ -1,6 +1,5 @@
 package dev.rafthttp.transport;
 
-import dev.rafthttp.testkit.Timeouts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -18,6 +17,7 @@ import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.testkit.Timeouts;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -128,7 +128,8 @@ class InterruptTest {
     }
 
     private static JettyRaftTransport.Builder builder(MemberId id) {
-        return JettyRaftTransport.builder(id, new ClusterId(1)).unreachableTimeout(Timeouts.LONG)
+        return JettyRaftTransport.builder(id, new ClusterId(1))
+                .unreachableTimeout(Timeouts.LONG)
                 .listen("127.0.0.1", 0)
                 .closeTimeout(TIMEOUT);
     }

@@ -1,8 +1,5 @@
 package dev.rafthttp.transport;
 
-import dev.rafthttp.testkit.Timeouts;
-import dev.rafthttp.testkit.ClosedPort;
-import dev.rafthttp.testkit.OsErrors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -17,7 +14,10 @@ import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.server.RaftHttpServer;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.ClosedPort;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.OsErrors;
+import dev.rafthttp.testkit.Timeouts;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -44,7 +44,9 @@ class JettyRaftTransportTest {
     }
 
     private static JettyRaftTransport.Builder builder() {
-        return JettyRaftTransport.builder(ID, CLUSTER).unreachableTimeout(Timeouts.LONG).closeTimeout(Duration.ofSeconds(2));
+        return JettyRaftTransport.builder(ID, CLUSTER)
+                .unreachableTimeout(Timeouts.LONG)
+                .closeTimeout(Duration.ofSeconds(2));
     }
 
     @Test
@@ -143,11 +145,13 @@ class JettyRaftTransportTest {
                 .setFrom(2)
                 .setTo(1)
                 .build();
-        try (JettyRaftTransport transport = JettyRaftTransport.builder(ID, CLUSTER).unreachableTimeout(Timeouts.LONG)
+        try (JettyRaftTransport transport = JettyRaftTransport.builder(ID, CLUSTER)
+                        .unreachableTimeout(Timeouts.LONG)
                         .listen("127.0.0.1", 0)
                         .build(raft);
-                JettyRaftTransport sender =
-                        JettyRaftTransport.builder(new MemberId(2), CLUSTER).unreachableTimeout(Timeouts.LONG).build(callback)) {
+                JettyRaftTransport sender = JettyRaftTransport.builder(new MemberId(2), CLUSTER)
+                        .unreachableTimeout(Timeouts.LONG)
+                        .build(callback)) {
             transport.start();
             sender.start();
             transport.addPeer(new MemberId(2), List.of(ClosedPort.URL));

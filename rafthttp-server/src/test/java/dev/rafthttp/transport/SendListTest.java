@@ -1,6 +1,5 @@
 package dev.rafthttp.transport;
 
-import dev.rafthttp.testkit.Timeouts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -14,6 +13,7 @@ import dev.rafthttp.fixture.RecordingListener;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.Timeouts;
 import java.util.List;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -31,7 +31,8 @@ class SendListTest {
     private final JettyRaftTransport two = member(2).build(receiver);
 
     private static JettyRaftTransport.Builder member(long id) {
-        return JettyRaftTransport.builder(new MemberId(id), new ClusterId(0xcafe)).unreachableTimeout(Timeouts.LONG)
+        return JettyRaftTransport.builder(new MemberId(id), new ClusterId(0xcafe))
+                .unreachableTimeout(Timeouts.LONG)
                 .listen("127.0.0.1", 0);
     }
 

@@ -1,10 +1,9 @@
 package dev.rafthttp.cli;
 
-import dev.rafthttp.testkit.OsErrors;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.OsErrors;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -20,7 +19,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Verifies that a failed start exits, reports the responsible option, and removes the directories it created. */
 class FailedStartTest {
@@ -64,7 +62,8 @@ class FailedStartTest {
                             + " --snapshot-dir=$DIR/new/snapshots"))
                     .isOne();
 
-            assertThat(error()).contains(": " + option + ": cannot listen on ", address + ": " + OsErrors.addressInUse());
+            assertThat(error())
+                    .contains(": " + option + ": cannot listen on ", address + ": " + OsErrors.addressInUse());
             assertThat(directory).isEmptyDirectory();
         }
     }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.tls.TlsMaterial;

@@ -9,7 +9,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Storage;
-import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.relay.discovery.DiscoveryOptions;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.RelayMember;

@@ -3,7 +3,6 @@ package dev.rafthttp.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.ScriptedOrigin;
 import dev.rafthttp.relay.forwarding.Forwarder;

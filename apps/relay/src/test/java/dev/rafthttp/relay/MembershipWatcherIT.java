@@ -1,6 +1,5 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.testkit.OsErrors;
 import static dev.rafthttp.relay.fixture.ListingMember.added;
 import static dev.rafthttp.relay.fixture.ListingMember.voter;
 import static dev.rafthttp.relay.fixture.Relays.A;
@@ -19,6 +18,7 @@ import dev.rafthttp.relay.fixture.ListingMember;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.testkit.OsErrors;
 import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,6 +1,5 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.testkit.OsErrors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,10 +10,10 @@ import com.google.gson.JsonParser;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.TokenFile;
-import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.ScriptedOrigin;
 import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.testkit.OsErrors;
 import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -7,7 +7,6 @@ import com.google.gson.JsonParser;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.fixture.EventReader;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.relay.fixture.Relays;

@@ -1,6 +1,5 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.testkit.Timeouts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -18,6 +17,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.http.HttpClient;
@@ -35,7 +35,8 @@ class RelayOutageIT {
     private final RelayOptions options = Relays.options(members.toArray(RelayMember[]::new));
 
     private JettyRaftTransport start(RelayMember member) {
-        JettyRaftTransport transport = JettyRaftTransport.builder(member.id(), Relays.CLUSTER).unreachableTimeout(Timeouts.LONG)
+        JettyRaftTransport transport = JettyRaftTransport.builder(member.id(), Relays.CLUSTER)
+                .unreachableTimeout(Timeouts.LONG)
                 .peerDialect(Dialect.ETCD)
                 .listen(member.nextHop().getHost(), member.nextHop().getPort())
                 .build(envelope -> RaftCallback.ACCEPTED);

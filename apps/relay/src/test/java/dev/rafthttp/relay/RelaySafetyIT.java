@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;

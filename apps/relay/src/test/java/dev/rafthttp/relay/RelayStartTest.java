@@ -1,15 +1,14 @@
 package dev.rafthttp.relay;
 
-import dev.rafthttp.testkit.OsErrors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.testkit.DialWatch;
+import dev.rafthttp.testkit.OsErrors;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;

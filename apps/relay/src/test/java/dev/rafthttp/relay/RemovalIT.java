@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonElement;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.RespondingOrigin;
 import dev.rafthttp.relay.proxy.Topology;

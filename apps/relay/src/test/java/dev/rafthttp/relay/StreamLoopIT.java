@@ -54,7 +54,7 @@ class StreamLoopIT {
                 Duration.ofSeconds(2),
                 directory.resolve(name),
                 // A request that loops may end only when its dial times out.
-TransportSettings.DEFAULT,
+                TransportSettings.DEFAULT,
                 Experiment.NONE));
         relay.start();
         return relay;

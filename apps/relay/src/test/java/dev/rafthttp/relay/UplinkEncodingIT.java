@@ -12,7 +12,6 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.PeerEncoding;
-import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
@@ -182,8 +181,7 @@ class UplinkEncodingIT {
     private RelayOptions relay(MemberId local, URI uplink, URI toA, URI toB, PeerEncoding encoding) {
         RelayOptions options = Relays.options(
                 new Topology(Relays.CLUSTER, Optional.of(local), Optional.of(uplink), Optional.empty()),
-                Relays.SETTINGS
-                        .withEncoding(encoding),
+                Relays.SETTINGS.withEncoding(encoding),
                 Experiment.NONE,
                 Relays.member(A, frontendOfA, toA),
                 Relays.member(B, frontendOfB, toB));

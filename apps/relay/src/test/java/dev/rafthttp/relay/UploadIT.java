@@ -1,8 +1,8 @@
 package dev.rafthttp.relay;
 
-import static dev.rafthttp.relay.fixture.Relays.SETTINGS;
 import static dev.rafthttp.relay.fixture.Relays.A;
 import static dev.rafthttp.relay.fixture.Relays.B;
+import static dev.rafthttp.relay.fixture.Relays.SETTINGS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 

@@ -8,7 +8,6 @@ import com.google.gson.JsonElement;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.PeerEncoding;
-import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.session.Hello;

@@ -1,9 +1,9 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.admin.config.TransportSettings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import java.io.IOException;

@@ -1,6 +1,5 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.testkit.OsErrors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
@@ -9,6 +8,7 @@ import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.testkit.DialWatch;
+import dev.rafthttp.testkit.OsErrors;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

@@ -1,6 +1,5 @@
 package dev.rafthttp.zstd;
 
-import dev.rafthttp.testkit.Timeouts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -16,6 +15,7 @@ import dev.rafthttp.fixture.MessageValues;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.time.Duration;
@@ -40,7 +40,8 @@ final class Member implements RaftCallback, AutoCloseable {
         this.id = new MemberId(id);
         // Use long timeouts, so that streams do not time out on a busy machine.
         transport = configured
-                .apply(JettyRaftTransport.builder(this.id, new ClusterId(0xcafe)).unreachableTimeout(Timeouts.LONG)
+                .apply(JettyRaftTransport.builder(this.id, new ClusterId(0xcafe))
+                        .unreachableTimeout(Timeouts.LONG)
                         .listen("127.0.0.1", 0))
                 .build(this);
         beforeStart.accept(transport);

@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.testkit.Timeouts;
 import static dev.rafthttp.internal.client.ScriptedPeer.POST;
 import static dev.rafthttp.internal.client.ScriptedPeer.PULL_MESSAGE;
 import static dev.rafthttp.internal.client.ScriptedPeer.PULL_MSGAPP;
@@ -15,6 +14,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.fixture.TestConfig;
+import dev.rafthttp.testkit.Timeouts;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;

@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.testkit.Timeouts;
 import static dev.rafthttp.internal.client.ScriptedPeer.PULL_MESSAGE;
 import static dev.rafthttp.internal.client.ScriptedPeer.PULL_MSGAPP;
 import static dev.rafthttp.internal.client.Transports.LOCAL;
@@ -18,6 +17,7 @@ import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.testkit.Timeouts;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.management.ManagementFactory;

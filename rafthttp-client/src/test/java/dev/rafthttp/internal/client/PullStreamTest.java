@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.testkit.Timeouts;
 import static dev.rafthttp.internal.client.ScriptedPeer.PULL_MESSAGE;
 import static dev.rafthttp.internal.client.ScriptedPeer.PULL_MSGAPP;
 import static dev.rafthttp.internal.client.Transports.LOCAL;
@@ -24,6 +23,7 @@ import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.Seed;
+import dev.rafthttp.testkit.Timeouts;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;

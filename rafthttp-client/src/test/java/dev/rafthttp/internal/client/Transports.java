@@ -1,7 +1,5 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.testkit.Timeouts;
-import dev.rafthttp.testkit.ClosedPort;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
@@ -21,6 +19,8 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.testkit.ClosedPort;
+import dev.rafthttp.testkit.Timeouts;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;

@@ -1,22 +1,13 @@
 package dev.rafthttp.internal.codec;
 
-import static dev.rafthttp.internal.codec.DecodingBudgetTest.bytes;
 import static dev.rafthttp.internal.codec.DecodingBudgetTest.LIMITS;
 import static dev.rafthttp.internal.codec.DecodingBudgetTest.MIB;
+import static dev.rafthttp.internal.codec.DecodingBudgetTest.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
-import dev.rafthttp.fixture.MessageValues;
 import dev.rafthttp.internal.error.FrameTooLargeException;
-import dev.rafthttp.internal.memory.MessageSize;
-import dev.rafthttp.raftpb.Entry;
-import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.raftpb.MessageType;
 import java.nio.ByteBuffer;
-import java.util.HexFormat;
-import java.util.List;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 

@@ -3,18 +3,8 @@ package dev.rafthttp.internal.codec;
 import static dev.rafthttp.internal.codec.FrameBufferTest.data;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnknownFieldSet;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.raftpb.Entry;
-import dev.rafthttp.raftpb.EntryType;
-import dev.rafthttp.raftpb.Message;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Measures the allocations of a frame buffer. */
 class FrameBufferIT {

@@ -1,31 +1,15 @@
 package dev.rafthttp.internal.codec;
 
-import static dev.rafthttp.internal.codec.GroupCodecTest.heartbeat;
 import static dev.rafthttp.internal.codec.GroupCodecTest.decoder;
 import static dev.rafthttp.internal.codec.GroupCodecTest.encoder;
-import dev.rafthttp.internal.codec.GroupCodecTest.Sink;
+import static dev.rafthttp.internal.codec.GroupCodecTest.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
-import dev.rafthttp.Envelope;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.error.CorruptFrameException;
-import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.internal.codec.GroupCodecTest.Sink;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.raftpb.MessageType;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
-import java.util.HexFormat;
-import java.util.List;
-import java.util.Map;
-import java.util.Random;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Measures the encoded size and the allocations of group heartbeats. */
 class GroupCodecIT {

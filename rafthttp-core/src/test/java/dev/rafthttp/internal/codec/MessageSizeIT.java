@@ -1,35 +1,24 @@
 package dev.rafthttp.internal.codec;
 
+import static dev.rafthttp.internal.codec.MessageSizeTest.COUNT;
 import static dev.rafthttp.internal.codec.MessageSizeTest.field;
 import static dev.rafthttp.internal.codec.MessageSizeTest.repeated;
-import static dev.rafthttp.internal.codec.MessageSizeTest.COUNT;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rafthttp.fixture.RandomMessages;
-import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.raftpb.ConfState;
-import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
-import dev.rafthttp.testkit.Seed;
 import java.io.IOException;
 import java.lang.ref.Reference;
-import java.nio.ByteBuffer;
-import java.util.HexFormat;
-import java.util.Random;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the size estimates with the measured heap. */
 class MessageSizeIT {

@@ -1,12 +1,12 @@
 package dev.rafthttp.internal.http;
 
-import java.net.SocketException;
-import java.io.EOFException;
 import dev.rafthttp.internal.tls.PeerNotAllowedException;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.RateLimitedLogger;
+import java.io.EOFException;
 import java.net.SocketAddress;
+import java.net.SocketException;
 import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertPathValidatorException.BasicReason;
 import java.security.cert.CertificateExpiredException;

@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.http;
 
-import org.eclipse.jetty.io.EofException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.fixture.VirtualScheduler;
@@ -9,6 +8,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import javax.net.ssl.SSLHandshakeException;
+import org.eclipse.jetty.io.EofException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -153,9 +153,8 @@ class BatchPostTest {
     @Test
     void shouldNotLogErrorWhenServerClosesWithPendingPost() throws IOException {
         try (LogLines errors = LogLines.of(Mailbox.class);
-                ReceivingMember receiver =
-                        new ReceivingMember(builder -> builder
-                                .acknowledgements(Duration.ofMillis(100), Duration.ofSeconds(30)));
+                ReceivingMember receiver = new ReceivingMember(
+                        builder -> builder.acknowledgements(Duration.ofMillis(100), Duration.ofSeconds(30)));
                 DialingPeer peer = new DialingPeer(receiver.url())) {
             receiver.backpressure.holdWhen(message -> true);
             peer.send(Request.firstBatch().bytes());

@@ -15,7 +15,6 @@ import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;

@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.testkit.Timeouts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -16,6 +15,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.RawConnection;
+import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -111,7 +111,9 @@ class ClosingTest {
     }
 
     private static JettyRaftTransport.Builder builder(Duration closeTimeout) {
-        return JettyRaftTransport.builder(LOCAL, new ClusterId(0xcafe)).unreachableTimeout(Timeouts.LONG).closeTimeout(closeTimeout);
+        return JettyRaftTransport.builder(LOCAL, new ClusterId(0xcafe))
+                .unreachableTimeout(Timeouts.LONG)
+                .closeTimeout(closeTimeout);
     }
 
     private static Message.Builder message(MessageType type) {

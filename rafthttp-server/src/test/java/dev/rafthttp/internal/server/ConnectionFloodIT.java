@@ -26,8 +26,7 @@ class ConnectionFloodIT {
     private static final int FLOOD_SIZE = 4 * LOW_LIMITS.connections();
 
     private final List<DialingPeer> clients = new ArrayList<>();
-    private ReceivingMember member =
-            new ReceivingMember(builder -> builder.access(LOW_LIMITS));
+    private ReceivingMember member = new ReceivingMember(builder -> builder.access(LOW_LIMITS));
 
     @AfterEach
     void close() throws IOException {

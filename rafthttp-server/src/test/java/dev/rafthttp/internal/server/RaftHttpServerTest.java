@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.testkit.OsErrors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -16,6 +15,7 @@ import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.OsErrors;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

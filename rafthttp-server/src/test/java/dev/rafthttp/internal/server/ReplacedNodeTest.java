@@ -1,7 +1,5 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.testkit.Timeouts;
-import dev.rafthttp.testkit.ClosedPort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.ClusterId;
@@ -13,12 +11,12 @@ import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.SnapshotReceiver;
+import dev.rafthttp.testkit.ClosedPort;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -43,7 +41,8 @@ class ReplacedNodeTest {
 
     @BeforeEach
     void start() throws IOException {
-        transport = JettyRaftTransport.builder(ReceivingMember.ID, new ClusterId(0xcafe)).unreachableTimeout(Timeouts.LONG)
+        transport = JettyRaftTransport.builder(ReceivingMember.ID, new ClusterId(0xcafe))
+                .unreachableTimeout(Timeouts.LONG)
                 .listen("127.0.0.1", 0)
                 .snapshotReceiver(new SnapshotReceiver() {
                     @Override

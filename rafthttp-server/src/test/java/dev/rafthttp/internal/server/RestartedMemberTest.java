@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.testkit.Timeouts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -14,18 +13,19 @@ import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.RawConnection;
+import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a restarted member can reopen its stream while an unauthenticated client is using its ID. */
 class RestartedMemberTest {
     private static JettyRaftTransport started(MemberId id, RecordingCallback raft, int port) {
-        JettyRaftTransport transport = JettyRaftTransport.builder(id, new ClusterId(0xcafe)).unreachableTimeout(Timeouts.LONG)
+        JettyRaftTransport transport = JettyRaftTransport.builder(id, new ClusterId(0xcafe))
+                .unreachableTimeout(Timeouts.LONG)
                 .listen("127.0.0.1", port)
                 .build(raft);
         transport.start();

@@ -56,8 +56,8 @@ class TlsReloadTest {
         files = ca.mutual(directory, "member", "127.0.0.1");
         peer = ca.mutual(directory, "peer", "127.0.0.1");
         untrusted = other.mutual(directory, "unauthenticated client", "127.0.0.1");
-        TransportConfig config = repeats.build(
-                TestConfig.withLongTimeouts(new MemberId(1), new ClusterId(0xcafe)).tls(files));
+        TransportConfig config = repeats.build(TestConfig.withLongTimeouts(new MemberId(1), new ClusterId(0xcafe))
+                .tls(files));
         runtime = new TransportRuntime(config, new RecordingCallback(), List.of(), TransportHooks.NONE);
         server = new RaftHttpServer(
                 runtime, HttpConnections.DEFAULT, member.servlets(), List.of(new InetSocketAddress("127.0.0.1", 0)));

@@ -1,7 +1,5 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.testkit.Timeouts;
-import dev.rafthttp.testkit.ClosedPort;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -18,9 +16,10 @@ import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.testkit.ClosedPort;
+import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -53,7 +52,8 @@ class UploadServletTest {
     private final String location;
 
     UploadServletTest(@TempDir Path directory) throws IOException {
-        member = JettyRaftTransport.builder(ReceivingMember.ID, new ClusterId(0xcafe)).unreachableTimeout(Timeouts.LONG)
+        member = JettyRaftTransport.builder(ReceivingMember.ID, new ClusterId(0xcafe))
+                .unreachableTimeout(Timeouts.LONG)
                 .compression(deflate)
                 .snapshotTimeout(Duration.ofMinutes(5))
                 .listen("127.0.0.1", 0)

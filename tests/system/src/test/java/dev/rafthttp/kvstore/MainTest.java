@@ -1,15 +1,15 @@
 package dev.rafthttp.kvstore;
 
-import dev.rafthttp.testkit.ClosedPort;
-import dev.rafthttp.testkit.OsErrors;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.microraft.MicroRaftCallback;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.session.ToNode;
+import dev.rafthttp.testkit.ClosedPort;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.testkit.OsErrors;
 import dev.rafthttp.testkit.SocketServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -138,8 +138,8 @@ class MainTest {
             assertThat(node(directory, sidecar.url().toString(), kv)).isEqualTo(1);
 
             assertThat(text(err))
-                    .isEqualTo("kvstore node: cannot listen for client requests on " + kv + ": " + OsErrors.addressInUse()
-                            + System.lineSeparator());
+                    .isEqualTo("kvstore node: cannot listen for client requests on " + kv + ": "
+                            + OsErrors.addressInUse() + System.lineSeparator());
             assertThat(sessions).hasValue(0);
         }
     }

@@ -15,7 +15,8 @@ public final class ClosedPort {
     private static final List<SocketChannel> ENDS = connect();
 
     /** The port's URL, of the form {@code http://127.0.0.1:PORT}. */
-    public static final URI URL = URI.create("http://127.0.0.1:" + ENDS.get(0).socket().getLocalPort());
+    public static final URI URL =
+            URI.create("http://127.0.0.1:" + ENDS.get(0).socket().getLocalPort());
 
     private ClosedPort() {}
 

@@ -1,12 +1,12 @@
 package dev.rafthttp.testkit;
 
-import java.util.regex.Pattern;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -74,7 +74,8 @@ public final class Jvm {
 
     private static Command java(List<String> options, String classPath, String main, List<String> arguments) {
         return Command.of(Stream.of(List.of(JAVA), QUICK, options, List.of("-cp", classPath, main), arguments)
-                .flatMap(List::stream)
-                .toList()).withoutEnv(USER_VARIABLES);
+                        .flatMap(List::stream)
+                        .toList())
+                .withoutEnv(USER_VARIABLES);
     }
 }

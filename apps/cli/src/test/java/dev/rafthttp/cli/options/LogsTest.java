@@ -76,8 +76,7 @@ class LogsTest {
                 }
                 """);
 
-        Command.Result result = Jvm.source(program)
-                .run();
+        Command.Result result = Jvm.source(program).run();
 
         assertThat(result.stderr().lines()).singleElement().asString().endsWith("WARN  [main] early wrong");
         assertThat(result.stdout()).isEmpty();

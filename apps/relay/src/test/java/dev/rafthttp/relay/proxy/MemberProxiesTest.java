@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.fixture.TestReceiver;
 import dev.rafthttp.internal.snapshot.StagingDirectory;

@@ -11,7 +11,6 @@ import static dev.rafthttp.raftpb.MessageType.MsgVoteResp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import com.sun.management.ThreadMXBean;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.raft.RaftStatus.Election;
@@ -24,7 +23,6 @@ import dev.rafthttp.admin.raft.RaftStatus.State;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
-import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,6 +1,5 @@
 package dev.rafthttp.system.matrix;
 
-import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
@@ -24,6 +23,7 @@ import dev.rafthttp.system.matrix.Combination.Store;
 import dev.rafthttp.system.matrix.Combination.Tls;
 import dev.rafthttp.system.matrix.Combination.Tuning;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.testkit.TunnelProxy;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.transport.JettyRaftTransport;
