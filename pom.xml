@@ -110,8 +110,9 @@
     <test.jvm.arguments>-Xmx1g -XX:+UseSerialGC</test.jvm.arguments>
     <!-- Disable C2, because most test JVMs exit too soon to benefit from it. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
-    <!-- Number of concurrent test JVMs per module. Tests are mostly idle. -->
-    <test.forks>3</test.forks>
+    <!-- Number of concurrent test JVMs per module. Each spends seconds loading classes, so only the modules that all
+         others wait for use two. Integration tests are mostly idle. -->
+    <test.forks>1</test.forks>
     <it.forks>3</it.forks>
     <!-- JUnit tag expression that selects integration tests. Tagged tests run only in .ci/run full. -->
     <it.tags>none()</it.tags>

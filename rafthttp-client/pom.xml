@@ -13,6 +13,10 @@
   <name>rafthttp client</name>
   <description>The outbound half of the transport: peer management and stream dialing, built on jetty-client.</description>
 
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.rafthttp</groupId>

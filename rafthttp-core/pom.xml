@@ -16,9 +16,6 @@
   <properties>
     <!-- protoc 3.25 generates proto2 code that uses its own deprecated fields. -->
     <lint.module>,-deprecation</lint.module>
-    <!-- Enable all JIT tiers, because the allocation and concurrency tests depend on C2. -->
-    <test.jit/>
-    <!-- These tests are CPU-bound. -->
     <test.forks>2</test.forks>
   </properties>
 
@@ -106,4 +103,14 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>it</id>
+      <properties>
+        <!-- Enable all JIT tiers, because the allocation and concurrency tests depend on C2. -->
+        <test.jit/>
+      </properties>
+    </profile>
+  </profiles>
 </project>

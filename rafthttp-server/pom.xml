@@ -13,6 +13,10 @@
   <name>rafthttp server</name>
   <description>The inbound half of the transport (servlets on jetty-server) and the facade that combines both halves.</description>
 
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.rafthttp</groupId>

@@ -16,8 +16,8 @@ import org.junit.jupiter.params.support.ParameterDeclarations;
 
 /**
  * Supplies the regression corpus of a fuzz target from the test resource directory {@code fuzz/<class name>}. Run
- * {@code .ci/fuzz} to find new inputs. Each input is supplied twice: once unchanged, and once repeated to form a long
- * input, which exposes quadratic behavior.
+ * {@code .ci/fuzz} to find new inputs. With {@code -Dfuzz.longInputs}, which {@code .ci/run} sets, each input is
+ * also repeated to form a long one, which exposes quadratic behavior.
  */
 public final class FuzzCorpus implements ArgumentsProvider {
 
@@ -36,7 +36,7 @@ public final class FuzzCorpus implements ArgumentsProvider {
                 String name = file.getFileName().toString();
                 byte[] input = Files.readAllBytes(file);
                 inputs.add(Arguments.of(Named.of(name, input)));
-                if (input.length > 0) {
+                if (input.length > 0 && Boolean.getBoolean("fuzz.longInputs")) {
                     inputs.add(Arguments.of(Named.of(name + ", repeated", Cost.repeated(input))));
                 }
             }
