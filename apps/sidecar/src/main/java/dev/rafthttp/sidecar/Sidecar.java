@@ -77,7 +77,7 @@ public final class Sidecar implements Service {
     }
 
     /** @param clock the nanosecond time source by which sessions expire */
-    Sidecar(SidecarOptions options, LongSupplier clock) {
+    public Sidecar(SidecarOptions options, LongSupplier clock) {
         this(options, clock, Optional.empty());
     }
 

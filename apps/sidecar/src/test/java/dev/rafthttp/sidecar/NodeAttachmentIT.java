@@ -177,4 +177,9 @@ class NodeAttachmentIT extends SidecarPair {
                     .isEqualTo(FRESH);
         }
     }
+
+    @Override
+    protected long sessionNanos() {
+        return System.nanoTime();
+    }
 }

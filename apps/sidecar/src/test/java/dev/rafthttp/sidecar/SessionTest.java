@@ -47,11 +47,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SessionTest extends SidecarPair {
     private static final Hello HELLO = TestNode.hello(Sidecars.A, Sidecars.CLUSTER);
 
-    /** Added to the time by which sessions expire. */
+    /** The time by which sessions expire. */
     private final AtomicLong skippedNanos = new AtomicLong();
 
     private TestNode startWithClock(SidecarOptions options) throws IOException {
-        Sidecar sidecar = new Sidecar(options, () -> System.nanoTime() + skippedNanos.get());
+        Sidecar sidecar = new Sidecar(options, skippedNanos::get);
         running.add(sidecar);
         sidecar.start();
         return attach(options);

@@ -130,4 +130,9 @@ class SidecarClientIT extends SidecarFixture {
         client.start();
         return client;
     }
+
+    @Override
+    protected long sessionNanos() {
+        return System.nanoTime();
+    }
 }

@@ -85,4 +85,9 @@ class SilentNodeLinkIT extends SidecarFixture {
         running.add(sidecar);
         return sidecar.awaitHealthy(nodeA);
     }
+
+    @Override
+    protected long sessionNanos() {
+        return System.nanoTime();
+    }
 }

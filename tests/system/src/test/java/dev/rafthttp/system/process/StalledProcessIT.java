@@ -69,4 +69,9 @@ class StalledProcessIT extends SidecarFixture {
             status.join();
         }
     }
+
+    @Override
+    protected long sessionNanos() {
+        return System.nanoTime();
+    }
 }
