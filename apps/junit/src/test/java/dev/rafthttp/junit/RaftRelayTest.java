@@ -18,6 +18,7 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.Stubs;
 import java.time.Duration;
 import java.util.List;
@@ -181,6 +182,7 @@ class RaftRelayTest {
     }
 
     @Test
+    @ExpectedErrors("single-vote violated")
     void shouldFailOnlyCurrentTestWhenMemberVotesTwice() throws InterruptedException {
         term++;
         try (PeriodicSender votes = new PeriodicSender()) {

@@ -19,6 +19,7 @@ import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.NodeSocket;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
@@ -232,6 +233,7 @@ class ApiDocumentTest extends SidecarPair {
     }
 
     @Test
+    @ExpectedErrors({"single-vote violated", "was removed from the cluster"})
     void shouldConformToOpenApiEventSchema() throws Exception {
         Sidecar first = a();
         String earlier = lines(nodeA.resolve("/v1/events")).readLine().substring("id: ".length());

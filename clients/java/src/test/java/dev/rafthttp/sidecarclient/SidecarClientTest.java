@@ -36,6 +36,7 @@ import dev.rafthttp.session.Result;
 import dev.rafthttp.session.ToNode;
 import dev.rafthttp.session.Waiting;
 import dev.rafthttp.session.Welcome;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.testkit.SocketServer;
 import java.io.BufferedInputStream;
@@ -305,6 +306,7 @@ class SidecarClientTest {
     }
 
     @Test
+    @ExpectedErrors("rejected member")
     void shouldStopWhenSidecarBelongsToAnotherMember() throws Exception {
         CompletableFuture<Void> pending = client.forgetPeer(PEER);
         client.start();
@@ -317,6 +319,7 @@ class SidecarClientTest {
     }
 
     @Test
+    @ExpectedErrors("rejected member")
     void shouldReconnectWhenReplacedAndStopWhenRemoved() throws Exception {
         connect().write(goodbye(Goodbye.Reason.REASON_REPLACED));
 

@@ -9,6 +9,7 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.microraft.fixture.MicroRaftMessages;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
 import io.microraft.RaftNode;
 import io.microraft.model.impl.DefaultRaftModelFactory;
@@ -130,6 +131,7 @@ class MicroRaftCallbackTest {
     }
 
     @Test
+    @ExpectedErrors("was removed from the cluster")
     void shouldTerminateNodeBeforeReportingRemoval() {
         callback.attach(node());
         RemovedMemberException cause = new RemovedMemberException(new MemberId(2), "no more");

@@ -7,6 +7,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.microraft.fixture.MicroRaftMessages;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.message.RaftMessage;
@@ -59,6 +60,7 @@ class MicroRaftTransportTest {
     }
 
     @Test
+    @ExpectedErrors("failed to send AppendEntriesRequest")
     void shouldLogErrorWhenConversionFails() {
         RaftMessage foreign = random.append(List.of(random.entry(7)));
 
@@ -66,6 +68,7 @@ class MicroRaftTransportTest {
     }
 
     @Test
+    @ExpectedErrors("IllegalStateException: simulated failure")
     void shouldLogErrorWhenSendFails() {
         MicroRaftTransport closed = new MicroRaftTransport(
                 mapping,

@@ -22,6 +22,7 @@ import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.Seed;
 import dev.rafthttp.testkit.Timeouts;
 import java.io.IOException;
@@ -212,6 +213,7 @@ class PullStreamTest {
     }
 
     @Test
+    @ExpectedErrors("InternalError: simulated")
     void shouldRedialWhenCallbackThrowsFatalError() throws IOException {
         List<Throwable> uncaught = throwFatalErrorOnCommit1();
         start(pullConfig());
@@ -227,6 +229,7 @@ class PullStreamTest {
     }
 
     @Test
+    @ExpectedErrors("InternalError: simulated")
     void shouldRedialWhenFirstFrameCausesFatalError() throws IOException {
         List<Throwable> uncaught = throwFatalErrorOnCommit1();
         peer.on(PULL_MESSAGE, (headers, in, out) -> {

@@ -7,6 +7,7 @@ import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.dial.Dialers;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
 import java.time.Duration;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
 /** Tests, in virtual time, that probing and dialing continue after an exception. */
+@ExpectedErrors({"IllegalStateException: broken", "OutOfMemoryError: full", "StackOverflowError: deep"})
 class RequestFailureTest {
     private static final Duration INTERVAL = Duration.ofSeconds(5);
 

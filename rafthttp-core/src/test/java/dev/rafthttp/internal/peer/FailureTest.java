@@ -35,6 +35,7 @@ import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -52,6 +53,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
 /** Verifies that a peer keeps working, and loses at most one stream, when its collaborators throw. */
+@ExpectedErrors({"IllegalStateException: broken", "OutOfMemoryError: full", "StackOverflowError: deep"})
 class FailureTest {
     static final List<Throwable> FAILURES =
             List.of(new IllegalStateException("broken"), new StackOverflowError("deep"), new OutOfMemoryError("full"));

@@ -19,6 +19,7 @@ import dev.rafthttp.internal.peer.common.StreamSink;
 import dev.rafthttp.internal.peer.common.StreamSink.WriteCompletion;
 import dev.rafthttp.internal.peer.send.OutboundStream;
 import dev.rafthttp.internal.peer.send.WriterBench;
+import dev.rafthttp.testkit.ExpectedErrors;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -149,6 +150,7 @@ class PeerLifeTest {
     }
 
     @Test
+    @ExpectedErrors("IllegalStateException: cannot be closed")
     void shouldKeepCheckingTimeoutsWhenCloseThrows() {
         bench.peer.start();
         StreamSink broken = new StreamSink() {

@@ -9,6 +9,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.ExpectedErrors;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -113,6 +114,7 @@ class GroupDispatcherTest implements GroupDispatcher.Handler {
     }
 
     @Test
+    @ExpectedErrors("IllegalStateException: simulated failure")
     void shouldContinueWhenHandlerFails() {
         script.put(2L, () -> {
             throw new IllegalStateException("simulated failure");

@@ -11,6 +11,7 @@ import dev.rafthttp.TlsStatus.Problem;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.TestCa.Issued;
 import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.ManualExecutor;
 import dev.rafthttp.tls.PeerTls;
@@ -122,6 +123,7 @@ class TlsReloaderTest {
     }
 
     @Test
+    @ExpectedErrors("TLS problem")
     void shouldKeepOldContextAndLogOnceWhenOnlyCertificateChanges() throws Exception {
         Issued renewed = ca.issue("member", "127.0.0.1");
         write(files.certFile(), renewed.certificatePem());
@@ -143,6 +145,7 @@ class TlsReloaderTest {
     }
 
     @Test
+    @ExpectedErrors("TLS problem")
     void shouldLogAgainWhenFilesBecomeInvalidAgain() throws Exception {
         String whole = Files.readString(files.certFile());
         write(files.certFile(), whole.substring(0, 50));
@@ -200,6 +203,7 @@ class TlsReloaderTest {
     }
 
     @Test
+    @ExpectedErrors("TLS problem")
     void shouldReloadCertificateWhenCaFileIsInvalid() throws Exception {
         Path caFile = files.trustedCaFile().orElseThrow();
         Issued renewed = ca.issue("member", "127.0.0.1");
@@ -222,6 +226,7 @@ class TlsReloaderTest {
     }
 
     @Test
+    @ExpectedErrors("TLS problem")
     void shouldReloadOtherFilesWhenServerKeyIsMissing() throws Exception {
         Path crl = Files.write(directory.resolve("crl"), ca.revoke().getEncoded());
         PeerTls all =
@@ -250,6 +255,7 @@ class TlsReloaderTest {
     }
 
     @Test
+    @ExpectedErrors("TLS problem")
     void shouldTolerateOnlyKnownDamageWhenCaFileChanges() throws Exception {
         Path caFile = files.trustedCaFile().orElseThrow();
         String damaged = new TestCa("damaged").pem().replace("MII", "!!!");

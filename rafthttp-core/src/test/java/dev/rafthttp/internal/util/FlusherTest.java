@@ -2,6 +2,7 @@ package dev.rafthttp.internal.util;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.ManualExecutor;
 import org.junit.jupiter.api.Test;
@@ -54,6 +55,7 @@ class FlusherTest {
     }
 
     @Test
+    @ExpectedErrors("IllegalStateException: broken")
     void shouldRunOnNextSignalAfterStepThrows() {
         first = () -> {
             throw new IllegalStateException("broken");

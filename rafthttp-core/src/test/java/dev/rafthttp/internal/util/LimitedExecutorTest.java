@@ -2,6 +2,7 @@ package dev.rafthttp.internal.util;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.ManualExecutor;
 import java.util.ArrayList;
@@ -26,6 +27,7 @@ class LimitedExecutorTest {
     }
 
     @Test
+    @ExpectedErrors("IllegalStateException: broken")
     void shouldLogAndContinueWhenTaskThrows() {
         try (LogLines log = LogLines.of(LimitedExecutor.class)) {
             executor.execute(() -> {

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.util;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.ManualExecutor;
 import java.util.ArrayList;
@@ -61,6 +62,7 @@ class MailboxTest {
     }
 
     @Test
+    @ExpectedErrors("IllegalStateException: broken")
     void shouldLogAndContinueWhenEventThrows() {
         try (LogLines log = LogLines.of(Mailbox.class)) {
             mailbox.execute(() -> {

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
 import java.time.Duration;
 import java.util.Queue;
@@ -41,6 +42,7 @@ class SystemSchedulerTest {
     }
 
     @Test
+    @ExpectedErrors({"AssertionError: an error", "IllegalStateException: thrown"})
     void shouldLogAndContinueWhenTaskThrows() throws InterruptedException {
         try (LogLines lines = LogLines.of(SystemScheduler.class)) {
             CountDownLatch done = new CountDownLatch(1);

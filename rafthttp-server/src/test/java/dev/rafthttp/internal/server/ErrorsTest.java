@@ -9,6 +9,7 @@ import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.ExpectedErrors;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Verifies that an {@link Error} ends its exchange without leaking resources or affecting later requests. */
+@ExpectedErrors({"OutOfMemoryError: injected", "StackOverflowError: injected"})
 class ErrorsTest {
     private static final byte[] VOTE = Frames.message(MessageType.MsgVote, 7).toByteArray();
     private static final byte[] SNAPSHOT = SnapshotPosts.body(SnapshotPosts.MESSAGE, new byte[Quota.FREE_BYTES]);

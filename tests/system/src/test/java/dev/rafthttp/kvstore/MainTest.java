@@ -7,6 +7,7 @@ import dev.rafthttp.microraft.MicroRaftCallback;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.session.ToNode;
 import dev.rafthttp.testkit.ClosedPort;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.OsErrors;
@@ -121,6 +122,7 @@ class MainTest {
     }
 
     @Test
+    @ExpectedErrors("rejected member")
     void shouldFailWhenSidecarBelongsToAnotherMember(@TempDir Path directory) {
         try (SocketServer sidecar = rejectingSidecar(Goodbye.Reason.REASON_WRONG_MEMBER, "belongs to member a")) {
             assertThat(node(directory, sidecar.url().toString())).isEqualTo(1);
@@ -145,6 +147,7 @@ class MainTest {
     }
 
     @Test
+    @ExpectedErrors({"rejected member", "was removed from the cluster"})
     void shouldExitWithStatus3WhenMemberIsRemoved(@TempDir Path directory) {
         try (LogLines log = LogLines.of(MicroRaftCallback.class);
                 SocketServer sidecar = rejectingSidecar(Goodbye.Reason.REASON_REMOVED, "decommissioned")) {

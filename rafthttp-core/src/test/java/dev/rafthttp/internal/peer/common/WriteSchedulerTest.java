@@ -17,6 +17,7 @@ import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerBench;
 import dev.rafthttp.internal.peer.send.WriterBench;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.ManualExecutor;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -131,6 +132,7 @@ class WriteSchedulerTest {
     }
 
     @Test
+    @ExpectedErrors("IllegalStateException: broken")
     void shouldContinueWhenDrainThrows() {
         writeScheduler.executeBulk(() -> {
             throw new IllegalStateException("broken");

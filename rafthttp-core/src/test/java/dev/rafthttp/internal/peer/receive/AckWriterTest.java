@@ -11,6 +11,7 @@ import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.PeerBench;
 import dev.rafthttp.internal.peer.common.StreamSink;
+import dev.rafthttp.testkit.ExpectedErrors;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -270,6 +271,7 @@ class AckWriterTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
+    @ExpectedErrors({"IllegalStateException: broken", "StackOverflowError: deep"})
     void shouldRunCompletionCallbackWhenCloseCallbackThrows(Throwable failure) {
         accept(cause -> sneakyThrow(failure));
         acks.start();
@@ -284,6 +286,7 @@ class AckWriterTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
+    @ExpectedErrors({"IllegalStateException: broken", "StackOverflowError: deep"})
     void shouldStopWritingWhenCompletionCallbackThrows(Throwable failure) {
         acks.finish(() -> sneakyThrow(failure));
         int written = out.written.size();

@@ -18,6 +18,7 @@ import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.peer.PeerBench;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.ExpectedErrors;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -91,6 +92,7 @@ class StreamReceiverTest {
     }
 
     @Test
+    @ExpectedErrors("InternalError: broken Raft")
     void shouldCloseStreamWhenCallbackFailsWithError() {
         holdRaftOn("MsgHeartbeat 1");
         TestReader reader = new TestReader(bench, StreamType.MESSAGE);
@@ -212,6 +214,7 @@ class StreamReceiverTest {
     }
 
     @Test
+    @ExpectedErrors("InternalError: broken Raft")
     void shouldReleaseLaneWhenCallbackThrowsError() {
         bench.raft.onProcess(message -> {
             if (message.getCommit() == 1) {

@@ -14,6 +14,7 @@ import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.common.Acknowledgement;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.testkit.ExpectedErrors;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -301,6 +302,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
+    @ExpectedErrors("IllegalStateException: no space for MsgHeartbeat")
     void shouldCloseStreamWithoutThrowingWhenEncoderFails() {
         FrameEncoder failing = new FrameEncoder() {
             @Override

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.kvstore.kv.KvStore;
 import dev.rafthttp.microraft.MemberEndpoint;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
 import io.microraft.exception.CannotReplicateException;
 import io.microraft.exception.IndeterminateStateException;
@@ -93,6 +94,7 @@ class WriterTest {
     }
 
     @Test
+    @ExpectedErrors("ClassCastException: a bug")
     void shouldLogAndStopWhenFailureIsPermanent() {
         store.failures.add(new ClassCastException("a bug"));
         try (LogLines log = LogLines.of(Writer.class)) {
