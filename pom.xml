@@ -110,7 +110,7 @@
     <test.jvm.arguments>-Xmx1g -XX:+UseSerialGC</test.jvm.arguments>
     <!-- Disable C2, because most test JVMs exit too soon to benefit from it. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
-    <!-- Number of concurrent test JVMs per module. Each spends seconds loading classes, so only the modules that all
+    <!-- Number of concurrent test JVMs per module. Each spends seconds loading classes, so only the large modules that
          others wait for use two. Integration tests are mostly idle. -->
     <test.forks>1</test.forks>
     <it.forks>3</it.forks>
@@ -610,6 +610,10 @@
         <version>3.6.0</version>
         <configuration>
           <skipTests>${surefire.skip}</skipTests>
+          <!-- The default patterns would also match integration tests such as TestClusterIT. -->
+          <includes>
+            <include>**/*Test.java</include>
+          </includes>
           <useModulePath>false</useModulePath>
           <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
           <!-- Each test JVM derives its port range from the fork number. -->

@@ -11,14 +11,20 @@ import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsVersion;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.RandomAccessFile;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.SecureRandom;
+import java.security.interfaces.RSAPrivateCrtKey;
 import java.security.spec.ECGenParameterSpec;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.security.spec.RSAPublicKeySpec;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -59,7 +65,7 @@ class PeerTlsTest {
     }
 
     static Stream<KeyFormat> keyFormats() throws GeneralSecurityException {
-        KeyPair rsa = keys("RSA", 2048);
+        KeyPair rsa = rsa(2048);
         KeyPair p256 = ec("secp256r1");
         KeyPair p521 = ec("secp521r1");
         KeyPair edwards = KeyPairGenerator.getInstance("Ed25519").generateKeyPair();
@@ -67,7 +73,7 @@ class PeerTlsTest {
         return Stream.of(
                 new KeyFormat("RSA, PKCS#8", rsa, unchanged, true),
                 new KeyFormat("RSA, PKCS#1", rsa, unchanged, false),
-                new KeyFormat("RSA of 4096 bits, PKCS#1", keys("RSA", 4096), unchanged, false),
+                new KeyFormat("RSA of 4096 bits, PKCS#1", rsa(4096), unchanged, false),
                 new KeyFormat("P-256, PKCS#8", p256, unchanged, true),
                 new KeyFormat("P-256, SEC1", p256, unchanged, false),
                 new KeyFormat("P-521, SEC1", p521, unchanged, false),
@@ -87,10 +93,15 @@ class PeerTlsTest {
                 new KeyFormat("Ed25519, PKCS#8", edwards, unchanged, true));
     }
 
-    private static KeyPair keys(String algorithm, int bits) throws GeneralSecurityException {
-        KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm);
-        generator.initialize(bits);
-        return generator.generateKeyPair();
+    /** Loads a stored PKCS#8 key, because generating one takes a random time of up to a minute without C2. */
+    private static KeyPair rsa(int bits) throws GeneralSecurityException {
+        try (InputStream stored = PeerTlsTest.class.getResourceAsStream("/test-keys/rsa-" + bits + ".bin")) {
+            KeyFactory factory = KeyFactory.getInstance("RSA");
+            var key = (RSAPrivateCrtKey) factory.generatePrivate(new PKCS8EncodedKeySpec(stored.readAllBytes()));
+            return new KeyPair(factory.generatePublic(new RSAPublicKeySpec(key.getModulus(), key.getPublicExponent())), key);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static KeyPair ec(String curve) throws GeneralSecurityException {
@@ -143,14 +154,14 @@ class PeerTlsTest {
     @Test
     void shouldReportCauseWhenKeyIsInvalidOrMismatched() throws Exception {
         assertProblem(TestCa.pem(ca.issue("other", "127.0.0.1").key()), "does not match the certificate");
-        assertProblem(TestCa.pem(keys("RSA", 2048).getPrivate()), "contains no valid EC private key");
+        assertProblem(TestCa.pem(rsa(2048).getPrivate()), "contains no valid EC private key");
         assertProblem(issued.certificatePem(), "contains no private key");
         assertProblem(issued.keyPem().replaceFirst("M", "!"), "contains invalid Base64 in a PRIVATE KEY block");
     }
 
     @Test
     void shouldSuggestDecryptionWhenKeyIsEncrypted() throws Exception {
-        KeyPair rsa = keys("RSA", 2048);
+        KeyPair rsa = rsa(2048);
         PEMEncryptor openssl = new JcePEMEncryptorBuilder("AES-256-CBC")
                 .setProvider(new BouncyCastleProvider())
                 .build("secret".toCharArray());
