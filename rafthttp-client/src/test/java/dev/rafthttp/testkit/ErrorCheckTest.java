@@ -83,7 +83,8 @@ class ErrorCheckTest {
             System.setErr(original);
         }
 
-        assertThat(output.toString(StandardCharsets.UTF_8)).contains("Thread dump", "shouldDumpThreadsWhenWaitTimesOut");
+        assertThat(output.toString(StandardCharsets.UTF_8))
+                .contains("Thread dump", "shouldDumpThreadsWhenWaitTimesOut");
     }
 
     private static void assertFails(String text) {

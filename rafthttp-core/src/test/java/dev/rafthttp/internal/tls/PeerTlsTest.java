@@ -98,7 +98,8 @@ class PeerTlsTest {
         try (InputStream stored = PeerTlsTest.class.getResourceAsStream("/test-keys/rsa-" + bits + ".bin")) {
             KeyFactory factory = KeyFactory.getInstance("RSA");
             var key = (RSAPrivateCrtKey) factory.generatePrivate(new PKCS8EncodedKeySpec(stored.readAllBytes()));
-            return new KeyPair(factory.generatePublic(new RSAPublicKeySpec(key.getModulus(), key.getPublicExponent())), key);
+            return new KeyPair(
+                    factory.generatePublic(new RSAPublicKeySpec(key.getModulus(), key.getPublicExponent())), key);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -80,7 +80,8 @@ public final class ErrorCheck implements BeforeAllCallback, AfterEachCallback, A
 
     private static void record(String text, @Nullable Throwable thrown) {
         ERRORS.add(new AssertionError(
-                "error on thread " + Thread.currentThread().getName() + ": " + text + (thrown == null ? "" : ": " + thrown),
+                "error on thread " + Thread.currentThread().getName() + ": " + text
+                        + (thrown == null ? "" : ": " + thrown),
                 thrown));
     }
 
@@ -88,7 +89,12 @@ public final class ErrorCheck implements BeforeAllCallback, AfterEachCallback, A
     private static final class ErrorLines extends TurboFilter {
         @Override
         public FilterReply decide(
-                @Nullable Marker marker, Logger logger, Level level, @Nullable String format, Object @Nullable [] arguments, @Nullable Throwable thrown) {
+                @Nullable Marker marker,
+                Logger logger,
+                Level level,
+                @Nullable String format,
+                Object @Nullable [] arguments,
+                @Nullable Throwable thrown) {
             // A call without a format only asks whether the level is enabled.
             if (format != null && (level.equals(Level.ERROR) || UNCAUGHT_IN_JETTY.contains(format))) {
                 FormattingTuple line = MessageFormatter.arrayFormat(format, arguments);

@@ -55,7 +55,9 @@ public final class ThreadDumps
         StringBuilder dump = new StringBuilder("Thread dump: " + reason + "\n");
         for (ThreadInfo thread : ManagementFactory.getThreadMXBean().dumpAllThreads(false, false)) {
             // The first line has the state and the lock's owner. The stack that follows it is truncated.
-            dump.append('\n').append(thread.toString().lines().findFirst().orElseThrow()).append('\n');
+            dump.append('\n')
+                    .append(thread.toString().lines().findFirst().orElseThrow())
+                    .append('\n');
             for (StackTraceElement frame : thread.getStackTrace()) {
                 dump.append("\tat ").append(frame).append('\n');
             }
