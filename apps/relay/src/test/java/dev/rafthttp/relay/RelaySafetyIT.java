@@ -9,6 +9,7 @@ import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.net.URI;
@@ -55,6 +56,7 @@ class RelaySafetyIT {
     }
 
     @Test
+    @ExpectedErrors("election-safety violated")
     void shouldReportViolationWhenTermHasTwoLeaders() throws Exception {
         RelayOptions options = options(new Experiment(true, true));
         try (Relay relay = new Relay(options);

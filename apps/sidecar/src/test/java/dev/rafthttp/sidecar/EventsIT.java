@@ -6,6 +6,7 @@ import dev.rafthttp.session.Member;
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
+import dev.rafthttp.testkit.ExpectedErrors;
 import java.io.BufferedReader;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
@@ -92,6 +93,7 @@ class EventsIT extends SidecarPair {
     }
 
     @Test
+    @ExpectedErrors("was removed from the cluster")
     void shouldReplayMemberRemovedEventToNewReaders() throws Exception {
         a();
         BufferedReader events = lines(nodeA.resolve("/v1/events"));

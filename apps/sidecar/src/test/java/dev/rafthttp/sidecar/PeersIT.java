@@ -17,6 +17,7 @@ import dev.rafthttp.session.ToNode;
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.NodeSocket;
 import java.io.IOException;
 import java.net.URI;
@@ -179,6 +180,7 @@ class PeersIT extends SidecarPair {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @ExpectedErrors("was removed from the cluster")
     void shouldTellRemovedMemberToStop(boolean wasPeer) throws Exception {
         a(wasPeer ? optionsOfA() : withPeers(optionsOfA(), List.of()));
         b();

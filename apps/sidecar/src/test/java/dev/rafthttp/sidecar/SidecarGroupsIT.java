@@ -15,6 +15,7 @@ import dev.rafthttp.session.SnapshotOffer;
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.NodeSocket;
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
@@ -90,6 +91,7 @@ class SidecarGroupsIT extends SidecarPair {
     }
 
     @Test
+    @ExpectedErrors("election-safety violated")
     void shouldDetectTwoLeadersOnlyWithinSameGroup() throws Exception {
         Message fromOtherReplica = HEARTBEAT.toBuilder().setFrom(5).build();
 

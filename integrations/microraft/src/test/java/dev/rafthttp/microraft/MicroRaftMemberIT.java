@@ -13,6 +13,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.microraft.fixture.Leaders;
 import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.microraft.MembershipChangeMode;
@@ -79,6 +80,7 @@ class MicroRaftMemberIT {
     }
 
     @Test
+    @ExpectedErrors("was removed from the cluster")
     void shouldUpdatePeersWhenMembershipChanges() throws IOException {
         start(1, 2, 3, 4);
         change(endpoint(4), ADD_LEARNER);

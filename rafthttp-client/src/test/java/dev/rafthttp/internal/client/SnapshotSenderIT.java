@@ -32,6 +32,7 @@ import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.testkit.ExpectedErrors;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -162,6 +163,7 @@ class SnapshotSenderIT {
     }
 
     @Test
+    @ExpectedErrors("OutOfMemoryError: simulated")
     void shouldReportFailureWhenSendThrowsOutOfMemoryError() throws Exception {
         TransportHooks coupler = new TransportHooks() {
             @Override

@@ -26,6 +26,7 @@ import dev.rafthttp.sidecar.Sidecar;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.FreeUrls;
 import io.microraft.MembershipChangeMode;
 import io.microraft.RaftConfig;
@@ -81,6 +82,7 @@ class MicroRaftSidecarIT extends SidecarFixture {
     private final List<RaftTransportException> failures = new CopyOnWriteArrayList<>();
 
     @Test
+    @ExpectedErrors({"rejected member", "was removed from the cluster"})
     void shouldFollowMembershipAndInstallLargeChunksInBothDirections() {
         start(1, 1);
         takeSnapshot();
