@@ -18,6 +18,7 @@ import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.FreeUrls;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -159,6 +160,7 @@ class UserCodeIT {
 
     @ParameterizedTest(name = "{0}: {1} does {2}")
     @MethodSource("cases")
+    @ExpectedErrors("thrown by the test in")
     void shouldTolerateReentrantAndThrowingCallbacks(Event event, String hook, Call call) throws IOException {
         this.hook = hook;
         this.call = call;

@@ -9,6 +9,7 @@ import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.system.contract.Rule;
 import dev.rafthttp.system.contract.SimulatedCluster;
 import dev.rafthttp.system.contract.Verdict;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.FreeUrls;
 import java.net.URI;
 import java.nio.file.Path;
@@ -30,6 +31,7 @@ class NodeRulesIT {
     private Path directory;
 
     @Test
+    @ExpectedErrors({"rejected member", "was removed from the cluster"})
     void shouldPassNodeConformanceChecks() throws Exception {
         List<URI> urls = Stream.generate(FreeUrls::next).limit(5).toList();
         String cluster = "a=" + urls.get(0) + ",b=" + urls.get(1) + ",c=" + urls.get(2);

@@ -10,6 +10,7 @@ import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.testkit.Toolchains;
 import java.io.File;
@@ -181,6 +182,7 @@ class ExamplesIT extends SidecarFixture {
 
     @ParameterizedTest
     @EnumSource
+    @ExpectedErrors("was removed from the cluster")
     void shouldExitWithStatus3WhenMemberIsRemoved(Example example) throws Exception {
         ChildProcess responder = start("responder", example.command(nodeB, Optional.empty()));
         start(optionsOfA());
