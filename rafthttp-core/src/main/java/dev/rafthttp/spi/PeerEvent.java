@@ -26,7 +26,7 @@ public sealed interface PeerEvent {
     /**
      * The peer was removed, or the transport closed. Its streams are closed and its queues are empty, which may happen
      * after {@code removePeer} has returned. May be repeated, and events for pending dials, posts and snapshots may
-     * still follow.
+     * still follow. If the member is added again, its new listener may be started before this event.
      */
     record Closed() implements PeerEvent {}
 
@@ -91,7 +91,8 @@ public sealed interface PeerEvent {
     record StreamFailed(StreamType type, Direction direction, Throwable cause) implements PeerEvent {}
 
     /**
-     * A dial did not open a stream. Messages that were waiting for that stream have been dropped.
+     * A dial did not open a stream. Messages that were waiting for that stream have been dropped. In etcd's dialect
+     * the dialed stream is inbound, so the outbound msgapp lane may drop its queue slightly later.
      *
      * @param canceled whether this member canceled the dial, which says nothing about the peer
      */
