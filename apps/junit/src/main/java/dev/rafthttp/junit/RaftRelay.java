@@ -1,7 +1,5 @@
 package dev.rafthttp.junit;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonObject;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.ClusterIdentity;
 import dev.rafthttp.Dialect;
@@ -12,6 +10,7 @@ import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.LoopbackUrls;
 import dev.rafthttp.admin.config.TransportSettings;
+import dev.rafthttp.admin.faults.FaultRule;
 import dev.rafthttp.admin.nemesis.NemesisOptions;
 import dev.rafthttp.admin.nemesis.Verdict;
 import dev.rafthttp.raftpb.Message;
@@ -37,6 +36,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.eclipse.jetty.util.IO;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -200,18 +200,12 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
      * Injects faults in addition to the active ones. If several faults match a message, the one that was added first
      * applies.
      *
-     * @throws IllegalArgumentException if a fault refers to an unknown member or has an invalid value
+     * @throws IllegalArgumentException if a fault refers to an unknown member
      */
     public void make(Fault... faults) {
-        JsonArray rules = new JsonArray();
-        for (Fault fault : faults) {
-            rules.add(fault.rule());
-        }
-        JsonObject plan = new JsonObject();
-        plan.addProperty("seed", seed);
-        plan.add("rules", rules);
+        List<FaultRule> rules = Stream.of(faults).map(fault -> fault.toRule(this::id)).toList();
         messages.clearTypes();
-        relay.addFaults(plan);
+        relay.instruments().faults().orElseThrow().add(seed, rules);
     }
 
     /** Drops all messages to and from a member. */
@@ -222,7 +216,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     /** Clears all faults. Messages that are already delayed are still delivered. */
     public void heal() {
         messages.clearTypes();
-        relay.endFaults();
+        relay.instruments().faults().orElseThrow().clear();
     }
 
     /**
@@ -239,7 +233,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
             throw new IllegalArgumentException("steps must be at least 1, but is " + steps);
         }
         Map<MemberId, String> names = members.keySet().stream().collect(Collectors.toMap(this::id, name -> name));
-        Verdict verdict = relay.nemesis().orElseThrow().run(new NemesisOptions(seed, steps, TIMEOUT), names);
+        Verdict verdict = relay.instruments().nemesis().orElseThrow().run(NemesisOptions.shuffled(seed, steps, TIMEOUT), names);
         if (verdict.outcome() != Verdict.Outcome.PASSED) {
             throw new AssertionError(verdict.report());
         }
@@ -307,7 +301,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
 
     @Override
     public void beforeAll(ExtensionContext context) {
-        relay.nemesis().orElseThrow().startTrace();
+        relay.instruments().nemesis().orElseThrow().startTrace();
         relay.start();
     }
 

@@ -16,6 +16,8 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.admin.faults.FaultAction;
+import dev.rafthttp.admin.faults.FaultRule;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.ExpectedErrors;
@@ -24,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
@@ -232,18 +235,16 @@ class RaftRelayTest {
                         RELAY.target("b"),
                         RELAY.client("b"));
         assertThatThrownBy(() -> RELAY.frontend("c")).hasMessage("unknown member c; known members: [a, b]");
-        assertThatThrownBy(() -> RELAY.isolate("x")).hasMessageContaining("from \"x\"");
+        assertThatThrownBy(() -> RELAY.isolate("x")).hasMessageContaining("unknown member x");
     }
 
     @Test
-    void shouldSerializeFaultInApiFormat() {
-        assertThat(Fault.delay(Duration.ofSeconds(2), MessageType.MsgApp)
-                        .from("a")
-                        .to("b")
-                        .withProbability(0.5)
-                        .atMost(3))
-                .hasToString(
-                        "{\"action\":\"delay\",\"types\":[\"MsgApp\"],\"delay\":\"2000ms\",\"from\":\"a\",\"to\":\"b\","
-                                + "\"probability\":\"0.5\",\"limit\":\"3\"}");
+    void shouldConvertFaultToRule() {
+        Fault fault = Fault.delay(Duration.ofSeconds(2), MessageType.MsgApp).from("a").to("b").withProbability(0.5).atMost(3);
+
+        assertThat(fault.toRule(RELAY::id))
+                .extracting(FaultRule::action, FaultRule::types, FaultRule::delay, FaultRule::from, FaultRule::to, FaultRule::probability, FaultRule::limit)
+                .containsExactly(FaultAction.DELAY, Set.of("MsgApp"), Duration.ofSeconds(2), Optional.of(RELAY.id("a")), Optional.of(RELAY.id("b")), 0.5, 3L);
+        assertThatThrownBy(() -> fault.withProbability(2)).hasMessage("invalid probability 2.0: must be from 0 to 1");
     }
 }

@@ -1,6 +1,5 @@
 package dev.rafthttp.relay;
 
-import com.google.gson.JsonObject;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.api.AdminApi;
@@ -9,7 +8,6 @@ import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.admin.config.Storage;
 import dev.rafthttp.admin.http.ServiceThreads;
-import dev.rafthttp.admin.nemesis.Nemesis;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
@@ -69,6 +67,7 @@ public final class Relay implements Service {
                 new Directories("the relay for cluster " + options.topology().cluster());
         instruments = Instruments.of(
                 options.experiment(), options.topology().local(), routed -> observer.accept(routed.message()));
+        instruments.nemesis().ifPresent(nemesis -> instruments.raft().onReachability(nemesis::setRunning));
         traffic = new Traffic(instruments);
         Topology topology = options.topology();
         memberLists = new MemberListClient(
@@ -181,24 +180,9 @@ public final class Relay implements Service {
         return options.shutdownGrace();
     }
 
-    /**
-     * Adds fault injection rules to the active ones.
-     *
-     * @param plan the rules, in the format of {@code PUT /v1/faults}
-     * @throws IllegalArgumentException if the plan is invalid; the message lists every error
-     */
-    public void addFaults(JsonObject plan) {
-        instruments.faults().orElseThrow().add(plan, membership::findByName);
-    }
-
-    /** Removes all fault injection rules. */
-    public void endFaults() {
-        instruments.faults().orElseThrow().clear();
-    }
-
-    /** Returns the nemesis, or empty unless this relay serves all members with faults and safety checking enabled. */
-    public Optional<Nemesis> nemesis() {
-        return instruments.nemesis();
+    /** Returns the fault injector, the nemesis and the other instruments, for a test that runs this relay. */
+    public Instruments instruments() {
+        return instruments;
     }
 
     /** Returns the safety violations found so far, or empty if safety checking is disabled. */

@@ -2,9 +2,10 @@ package dev.rafthttp.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.faults.FaultAction;
+import dev.rafthttp.admin.faults.FaultRule;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.Relays;
@@ -12,6 +13,7 @@ import dev.rafthttp.relay.fixture.ScriptedOrigin;
 import dev.rafthttp.testkit.RawConnection;
 import java.net.URI;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -48,8 +50,7 @@ class MessageChecksIT {
     @BeforeEach
     void openStream() {
         relay.start();
-        relay.addFaults(JsonParser.parseString("{\"rules\":[{\"action\":\"delay\",\"delay\":\"1ms\"}]}")
-                .getAsJsonObject());
+        relay.instruments().faults().orElseThrow().add(0, List.of(FaultRule.of(FaultAction.DELAY).withDelay(Duration.ofMillis(1), Duration.ZERO)));
         reader = RawConnection.to(frontendOfB)
                 .send("GET /raft/stream/message/a HTTP/1.1\nHost: b\nX-Server-From: a\nX-Raft-To: b\n"
                         + Relays.CLUSTER_HEADERS + "\n");

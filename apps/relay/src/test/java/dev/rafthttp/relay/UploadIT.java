@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import com.sun.net.httpserver.HttpExchange;
@@ -20,6 +19,8 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.PeerEncoding;
 import dev.rafthttp.admin.config.TransportSettings;
+import dev.rafthttp.admin.faults.FaultAction;
+import dev.rafthttp.admin.faults.FaultRule;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -388,8 +389,7 @@ class UploadIT {
     @Test
     void shouldDropUploadWhenFaultRuleMatches() {
         Relay receiver = start(besideA);
-        receiver.addFaults(
-                JsonParser.parseString("{\"rules\":[{\"action\":\"drop\"}]}").getAsJsonObject());
+        receiver.instruments().faults().orElseThrow().add(0, List.of(FaultRule.of(FaultAction.DROP)));
         start(besideB);
 
         assertThat(post().headers()).startsWith("HTTP/1.1 409 ");

@@ -160,6 +160,11 @@ public final class TestCluster implements AutoCloseable {
         return description;
     }
 
+    /** Returns the fault injector, the nemesis and the other instruments that the sidecars share. */
+    public Instruments instruments() {
+        return instruments;
+    }
+
     /** See {@link Nemesis#finish}. Thread-safe. */
     public Verdict finish() {
         return nemesis.finish(names);

@@ -2,6 +2,7 @@ package dev.rafthttp.safety;
 
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 
 /** Checks each message of a Raft group against the group's history. Guarded by the {@link SafetyChecker} lock. */
@@ -86,25 +87,32 @@ final class GroupChecker {
 
     private void candidate(Message vote, Seen seen) {
         if (vote.getLogTerm() >= seen.term()) {
-            reportTermRegression(vote.getIndex(), vote.getLogTerm(), seen);
+            reportLaterEntry(vote.getIndex(), vote.getLogTerm(), seen);
         }
         if (!hasSharedTerm(vote)) {
             terms.of(seen.term()).recordVote(seen.from(), seen.from(), seen, violations);
         }
     }
 
-    /**
-     * Reports that a member's term has decreased: its log contains an entry from a later term than its current term.
-     */
-    private void reportTermRegression(long index, long logTerm, Seen seen) {
+    /** Reports a message that reveals an entry which its sender cannot have had in the message's term. */
+    private void reportLaterEntry(long index, long logTerm, Seen seen) {
+        // The message does not show which of the possible causes applies.
+        String problem = seen.type() == MessageType.MsgVote
+                ? " campaigned for term " + seen.term() + ", although its log already has an entry from term " + logTerm
+                : " sent an entry from term " + logTerm + " as the leader of term " + seen.term()
+                        + "; it may have kept replicating after it was deposed, or lost its term";
         violations.add(
                 SafetyProperty.CURRENT_TERM,
                 seen.term(),
                 seen.from(),
-                "member " + Long.toHexString(seen.from()) + " regressed to term " + seen.term()
-                        + ": its log contains an entry from term " + logTerm,
+                "member " + Long.toHexString(seen.from()) + problem,
                 seen.toObservation("entry " + index + " has term " + logTerm),
-                seen.toObservation("current term is " + seen.term()));
+                seen.toObservation("the message has term " + seen.term()));
+    }
+
+    /** Returns whether an entry states a term, and the index that follows the previous one. */
+    static boolean isReadable(Entry entry, long previousIndex) {
+        return entry.getIndex() == previousIndex + 1 && entry.getTerm() > 0;
     }
 
     private void checkEntries(Message append, int[] checksums, Seen seen, TermCommit leader) {
@@ -116,12 +124,12 @@ final class GroupChecker {
                 // WIRE: openraft's log starts at 0, and its adapter sends the fragments of an entry without an index.
                 continue;
             }
-            if (entry.getIndex() != index + 1 || entry.getTerm() <= 0) {
+            if (!isReadable(entry, index)) {
                 return;
             }
             index = entry.getIndex();
             if (entry.getTerm() > seen.term()) {
-                reportTermRegression(index, entry.getTerm(), seen);
+                reportLaterEntry(index, entry.getTerm(), seen);
             }
             log.record(new SharedLog.ObservedEntry(leader, seen, index, entry.getTerm(), checksums[i], previousTerm));
             previousTerm = entry.getTerm();

@@ -2,8 +2,10 @@ package dev.rafthttp.safety;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -101,7 +103,7 @@ public final class SafetyChecker {
         List<SafetyViolation> pending;
         synchronized (this) {
             messages++;
-            if (message.getContext().endsWith(UNCHECKED)) {
+            if (isUnchecked(message)) {
                 skipped++;
             } else if (message.getFrom() != 0 && message.getTo() != 0 && message.getTerm() > 0) {
                 // A message without a term, such as a forwarded proposal, reveals nothing about the sender's state.
@@ -134,6 +136,29 @@ public final class SafetyChecker {
             eldest.remove();
         }
         return isChecked;
+    }
+
+    /** Returns whether the sender has marked a message as {@linkplain SafetyChecker unchecked}. */
+    public static boolean isUnchecked(Message message) {
+        return message.getContext().endsWith(UNCHECKED);
+    }
+
+    /**
+     * Returns the entries of a MsgApp that can be checked. They must have a term, and their indexes must continue the
+     * message's index. Entries without an index are skipped.
+     */
+    public static List<Entry> readableEntries(Message append) {
+        List<Entry> readable = new ArrayList<>();
+        for (Entry entry : append.getEntriesList()) {
+            if (entry.getIndex() == 0) {
+                continue;
+            }
+            if (!GroupChecker.isReadable(entry, append.getIndex() + readable.size())) {
+                break;
+            }
+            readable.add(entry);
+        }
+        return readable;
     }
 
     /** Returns the violations found so far. */

@@ -1,6 +1,8 @@
 package dev.rafthttp.safety;
 
+import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /** Raft's safety properties, named as in the Raft paper. See docs/guides/safety-checker.md for how each is checked. */
 public enum SafetyProperty {
@@ -16,6 +18,19 @@ public enum SafetyProperty {
     LEADER_COMPLETENESS,
     /** A member's term never decreases, so its log contains no entry with a term higher than its current term. */
     CURRENT_TERM;
+
+    /**
+     * Returns the property with the given {@link #label}.
+     *
+     * @throws IllegalArgumentException if there is none
+     */
+    public static SafetyProperty ofLabel(String label) {
+        List<String> labels = Stream.of(values()).map(SafetyProperty::label).toList();
+        if (!labels.contains(label)) {
+            throw new IllegalArgumentException("unknown property " + label + " (supported: " + String.join(", ", labels) + ")");
+        }
+        return values()[labels.indexOf(label)];
+    }
 
     /** Returns the name used in JSON and metrics, such as {@code election-safety}. */
     public String label() {

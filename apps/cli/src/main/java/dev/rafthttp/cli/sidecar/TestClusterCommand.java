@@ -91,6 +91,7 @@ public final class TestClusterCommand implements Callable<Integer> {
         log.apply();
         warmUp.await(stop);
         try (TestCluster running = new TestCluster(cluster, names, stop::countDown)) {
+            running.instruments().nemesis().orElseThrow().reportProgressTo(err::println);
             running.start();
             out.println(Documents.line(Documents.object(running.description())));
             out.flush();

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,6 +36,7 @@ public final class Attachment {
     private final Incoming incoming;
     private final SessionThreads threads;
     private final LongSupplier clock;
+    private final Consumer<Boolean> onChange;
     private final NodeQueue.Counters counters = new NodeQueue.Counters();
 
     private volatile @Nullable Session current;
@@ -54,20 +56,25 @@ public final class Attachment {
      */
     public record Status(int waiting, int backpressured, long taken, long inDoubt, long discarded) {}
 
-    /** Creates an instance without a session, and makes the transport reject its peers. */
+    /**
+     * Creates an instance without a session, and makes the transport reject its peers.
+     *
+     * @param onChange receives true when a session opens and false when it ends, with the lock held
+     */
     public Attachment(
             TransportInternals transport,
             Peers peers,
             Outgoing outgoing,
             Incoming incoming,
             SessionThreads threads,
-            LongSupplier clock) {
+            LongSupplier clock, Consumer<Boolean> onChange) {
         this.transport = transport;
         this.peers = peers;
         this.outgoing = outgoing;
         this.incoming = incoming;
         this.threads = threads;
         this.clock = clock;
+        this.onChange = onChange;
         transport.replaceNode(null);
     }
 
@@ -101,6 +108,7 @@ public final class Attachment {
         }
         current = session;
         transport.replaceNode(incoming.to(session));
+        onChange.accept(true);
         LOG.info("node attached");
         connection.switchTo(session);
         tick(session);
@@ -126,6 +134,7 @@ public final class Attachment {
             // Stop receiving first, because closing the session resumes paused streams.
             transport.replaceNode(null);
             current = null;
+            onChange.accept(false);
             int queued = session.nodeQueue().size();
             LOG.info("node detached: {}{}", reason, queued == 0 ? "" : " (queued messages discarded: " + queued + ")");
             session.close();

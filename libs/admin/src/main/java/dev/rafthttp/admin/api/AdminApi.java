@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.eclipse.jetty.server.Handler;
@@ -101,8 +102,8 @@ public final class AdminApi implements AutoCloseable {
         this.instruments = instruments;
         this.subject = subject;
         events = new EventsApi(instruments.events());
-        faults = new FaultsApi(instruments.faults(), subject::named);
-        nemesis = new NemesisApi(instruments.nemesis(), subject::names);
+        faults = new FaultsApi(instruments.faults(), this::member);
+        nemesis = new NemesisApi(instruments.nemesis(), subject::names, this::member);
         List<Collector> collectors = new ArrayList<>(subject.metrics());
         collectors.addAll(Collectors.memory());
         collectors.add(Collectors.certificateExpiry(this::tls));
@@ -113,6 +114,20 @@ public final class AdminApi implements AutoCloseable {
                 new ReaderLimit(ApiSettings.MAX_READERS, new Router(version, endpoints), Tap.PATH, EventsApi.PATH);
         server = new ApiServer(
                 settings.listen(), settings.token(), settings.tls(), all, ApiSettings.MAX_CONNECTIONS, threads);
+    }
+
+    /**
+     * Resolves a name or an ID. A misspelled name can be a valid hexadecimal ID, so a process that tests a whole cluster
+     * accepts only the IDs of its members.
+     */
+    private MemberId member(String text) {
+        return subject.named(text).orElseGet(() -> {
+            MemberId id = MemberId.parse(text);
+            if (instruments.nemesis().isPresent() && !subject.names().containsKey(id) && !instruments.raft().isMember(id)) {
+                throw new IllegalArgumentException("the members are " + String.join(", ", new TreeSet<>(subject.names().values())));
+            }
+            return id;
+        });
     }
 
     private List<TlsStatus> tls() {
@@ -178,7 +193,7 @@ public final class AdminApi implements AutoCloseable {
                 case EventsApi.PATH -> events.handle(request, response, callback);
                 case Tap.PATH -> instruments.tap().handle(request, response, callback);
                 case FaultsApi.PATH -> faults.handle(request, response, callback);
-                case NemesisApi.PATH -> nemesis.handle(request, response, callback);
+                case NemesisApi.PATH, NemesisApi.STOPS_PATH, NemesisApi.IGNORED_PATH -> nemesis.handle(request, response, callback);
                 case SafetyWatch.PATH -> instruments.safety().handle(request, response, callback);
                 case MetricsApi.PATH -> metrics.handle(request, response, callback);
                 case "/version" -> Json.get(request, response, callback, versions);

@@ -3,7 +3,7 @@ package dev.rafthttp.admin.faults;
 import java.util.Locale;
 
 /** The fault to inject into a matching message. */
-enum FaultAction {
+public enum FaultAction {
     /** Drops the message without notifying the sender. */
     DROP,
     /** Delays the message, allowing later messages to overtake it. */
@@ -18,7 +18,7 @@ enum FaultAction {
     THROTTLE;
 
     /** Returns the name used in JSON. */
-    String label() {
+    public String label() {
         return name().toLowerCase(Locale.ROOT);
     }
 }

@@ -1,8 +1,6 @@
 package dev.rafthttp.admin.faults;
 
-import com.google.gson.JsonObject;
 import dev.rafthttp.Lane;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
@@ -13,7 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
+import java.util.function.BiConsumer;
 
 /**
  * Injects faults into messages before they are encoded. If several rules match a message, only the first one that fires
@@ -32,6 +30,7 @@ public final class FaultInjector implements AutoCloseable {
     private final Map<Sequence, Waiting> waiting = new ConcurrentHashMap<>();
 
     private volatile Active active = Active.NONE;
+    private volatile BiConsumer<RoutedMessage, FaultAction> faultListener = (routed, action) -> {};
 
     private record Active(long seed, List<ActiveRule> rules) {
         static final Active NONE = new Active(0, List.of());
@@ -68,12 +67,20 @@ public final class FaultInjector implements AutoCloseable {
     /**
      * Appends rules without resetting the counters of existing rules.
      *
-     * @param plan a plan in the format of {@code PUT /v1/faults}; its seed applies only to the new rules
-     * @param names resolves member names
-     * @throws IllegalArgumentException if the plan is invalid; the message lists all errors
+     * @param seed applies only to the new rules
      */
-    public synchronized void add(JsonObject plan, Function<String, Optional<MemberId>> names) {
-        active = active.with(FaultPlan.parse(plan, names));
+    public synchronized void add(long seed, List<FaultRule> rules) {
+        active = active.with(new FaultPlan(seed, rules));
+    }
+
+    /** Replaces all rules atomically, so each message meets either the old rules or the new ones. */
+    public void replace(long seed, List<FaultRule> rules) {
+        set(new FaultPlan(seed, rules));
+    }
+
+    /** Sets the listener that learns of each injected fault. It must not block. */
+    public void onFault(BiConsumer<RoutedMessage, FaultAction> listener) {
+        faultListener = listener;
     }
 
     /** Removes all rules. */
@@ -137,6 +144,7 @@ public final class FaultInjector implements AutoCloseable {
             FaultAction action = rule.rule().action();
             if ((action == FaultAction.DROP || action == FaultAction.CUT)
                     && rule.fires(snapshot, type, Lane.PIPELINE)) {
+                faultListener.accept(snapshot, action);
                 path.dropped(snapshot.message(), LOST);
                 return true;
             }
@@ -145,6 +153,7 @@ public final class FaultInjector implements AutoCloseable {
     }
 
     private CompletionStage<Void> apply(ActiveRule rule, RoutedMessage routed, MessagePath path) {
+        faultListener.accept(routed, rule.rule().action());
         switch (rule.rule().action()) {
             case DROP -> path.dropped(routed.message(), LOST);
             case CUT -> {

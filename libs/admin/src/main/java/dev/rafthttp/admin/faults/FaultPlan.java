@@ -32,19 +32,13 @@ record FaultPlan(long seed, List<FaultRule> rules) {
     /** Maximum number of rules in a plan. The limit is low because every message is checked against the rules. */
     private static final int MAX_RULES = 100;
 
-    private static final Duration DEFAULT_DELAY = Duration.ofMillis(100);
-
-    private static final long DEFAULT_BYTES_PER_SECOND = 100_000;
-
-    private static final Duration MAX_DELAY = Duration.ofHours(1);
-
     /**
      * Parses a plan.
      *
-     * @param names resolves member names
+     * @param names resolves member names and IDs
      * @throws IllegalArgumentException if the plan is invalid; the message lists all errors
      */
-    static FaultPlan parse(JsonObject json, Function<String, Optional<MemberId>> names) {
+    static FaultPlan parse(JsonObject json, Function<String, MemberId> names) {
         JsonFields plan = new JsonFields(json).only("rules", "seed");
         long seed = plan.optional("seed", "an integer", Long::parseLong).orElse(0L);
         JsonArray list = plan.field(
@@ -61,7 +55,7 @@ record FaultPlan(long seed, List<FaultRule> rules) {
         return new FaultPlan(seed, List.copyOf(rules));
     }
 
-    private static FaultRule rule(JsonFields rule, Function<String, Optional<MemberId>> names) {
+    private static FaultRule rule(JsonFields rule, Function<String, MemberId> names) {
         rule.only(
                 "from",
                 "to",
@@ -74,22 +68,21 @@ record FaultPlan(long seed, List<FaultRule> rules) {
                 "jitter",
                 "bytesPerSecond",
                 "limit");
-        Function<String, MemberId> member = text -> names.apply(text).orElseGet(() -> MemberId.parse(text));
         if (!rule.has("action")) {
             rule.reject("action", labels(FaultAction.values(), FaultAction::label));
         }
         return new FaultRule(
-                rule.optional("from", "a member name or ID", member),
-                rule.optional("to", "a member name or ID", member),
+                rule.optional("from", "a member name or ID", names),
+                rule.optional("to", "a member name or ID", names),
                 rule.optional("group", "a group ID", RoutedMessage::parseGroup),
                 types(rule),
                 choice(rule, "lane", Lane.values(), Lane::label),
                 rule.optional("probability", "a number from 0 to 1", checked(Double::valueOf, p -> p >= 0 && p <= 1))
                         .orElse(1.0),
                 choice(rule, "action", FaultAction.values(), FaultAction::label).orElse(FaultAction.DROP),
-                duration(rule, "delay").orElse(DEFAULT_DELAY),
+                duration(rule, "delay").orElse(FaultRule.DEFAULT_DELAY),
                 duration(rule, "jitter").orElse(Duration.ZERO),
-                positive(rule, "bytesPerSecond").orElse(DEFAULT_BYTES_PER_SECOND),
+                positive(rule, "bytesPerSecond").orElse(FaultRule.DEFAULT_BYTES_PER_SECOND),
                 positive(rule, "limit").orElse(Long.MAX_VALUE));
     }
 
@@ -107,7 +100,7 @@ record FaultPlan(long seed, List<FaultRule> rules) {
         return rule.optional(
                 name,
                 "a positive duration of at most 1h, such as 200ms",
-                checked(Durations::parse, time -> !time.isZero() && time.compareTo(MAX_DELAY) <= 0));
+                checked(Durations::parse, time -> !time.isZero() && time.compareTo(FaultRule.MAX_DELAY) <= 0));
     }
 
     private static Optional<Long> positive(JsonFields rule, String name) {

@@ -18,13 +18,13 @@ public final class FaultsApi {
     public static final String PATH = "/v1/faults";
 
     private final Optional<FaultInjector> faults;
-    private final Function<String, Optional<MemberId>> names;
+    private final Function<String, MemberId> names;
 
     /**
      * @param faults the injector, or empty if fault injection is disabled
-     * @param names resolves member names
+     * @param names resolves member names and IDs, or throws {@link IllegalArgumentException}
      */
-    public FaultsApi(Optional<FaultInjector> faults, Function<String, Optional<MemberId>> names) {
+    public FaultsApi(Optional<FaultInjector> faults, Function<String, MemberId> names) {
         this.faults = faults;
         this.names = names;
     }

@@ -2,8 +2,11 @@ package dev.rafthttp.admin.nemesis;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.safety.SafetyChecker;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -14,41 +17,56 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the nemesis knows about one Raft group, the one with the lowest ID. It sees each message before the fault rules
- * do, so only a response proves that a message has arrived. Thread-safe.
+ * What the messages reveal about one Raft group, the one with the lowest ID. A message may be dropped after it is seen,
+ * so only a response proves that one has arrived. Thread-safe.
  */
 final class ClusterView {
     /** Bounds the maps, because a message may name any member. */
     private static final int MAX_MEMBERS = 256;
 
+    private final RunClock clock;
     private long group = -1;
     private long elections;
+    private long commits;
+    private long highestCommit;
     private @Nullable Leadership current;
 
     /** The leaders of the highest term. openraft can have several, of which only the last gets responses. */
     private final Map<MemberId, Leadership> leaders = new HashMap<>();
 
     private final Map<MemberId, Campaign> campaigns = new HashMap<>();
+    private final Map<MemberId, Long> lastSeenNanos = new TreeMap<>();
 
     /**
-     * The state of a leader.
+     * The state of a leader. Only entries that the safety checker can read count.
      *
-     * @param firstIndex the first entry of its own term that ended a message, or 0
+     * @param election numbers the terms that have had a leader, also across resets
+     * @param firstIndex the first entry of its own term that it has sent, or 0
      * @param lastIndex the last entry of its own term that it has sent, or 0
-     * @param matched the last entry acknowledged by each member that it has contacted or that has campaigned, in ID order
-     * @param responding the members that have responded since {@link #forgetActivity}
+     * @param hasSentUnreadable whether it has sent other entries since {@link #forgetActivity}
+     * @param matched the last entry that each member has acknowledged
+     * @param following the members that have accepted a message since {@link #forgetActivity}
+     * @param rejecting the members that have rejected one or responded in another term since then, with that term
      */
     record Leader(
             MemberId id,
             long term,
+            long election,
             long commit,
             long firstIndex,
             long lastIndex,
+            boolean hasSentUnreadable,
             Map<MemberId, Long> matched,
-            Set<MemberId> responding) {
+            Set<MemberId> following,
+            Map<MemberId, Long> rejecting) {
 
         boolean isSameAs(Leader other) {
-            return id.equals(other.id) && term == other.term;
+            return id.equals(other.id) && election == other.election;
+        }
+
+        /** Returns whether it has committed an entry of its own term. */
+        boolean hasCommitted() {
+            return firstIndex > 0 && commit >= firstIndex;
         }
     }
 
@@ -59,15 +77,21 @@ final class ClusterView {
         final MemberId id;
         final long term;
         final Map<MemberId, Long> matched = new HashMap<>();
-        final Set<MemberId> responding = new HashSet<>();
+        final Set<MemberId> following = new HashSet<>();
+        final Map<MemberId, Long> rejecting = new HashMap<>();
         long commit;
         long firstIndex;
         long lastIndex;
+        boolean hasSentUnreadable;
 
         Leadership(MemberId id, long term) {
             this.id = id;
             this.term = term;
         }
+    }
+
+    ClusterView(RunClock clock) {
+        this.clock = clock;
     }
 
     synchronized void observe(RoutedMessage routed) {
@@ -76,8 +100,8 @@ final class ClusterView {
             return;
         }
         if (routed.group() != group) {
+            reset();
             group = routed.group();
-            current = null;
         }
         MemberId from = new MemberId(routed.from());
         MemberId to = new MemberId(routed.to());
@@ -85,52 +109,67 @@ final class ClusterView {
             case MsgApp, MsgHeartbeat -> fromLeader(from, to, message);
             case MsgAppResp, MsgHeartbeatResp -> fromFollower(from, to, message);
             case MsgVote, MsgPreVote -> {
-                if (campaigns.size() < MAX_MEMBERS) {
-                    campaigns.put(from, new Campaign(message.getType(), message.getTerm()));
-                }
                 // A leader must reach a member that campaigns, even if it has never tried.
-                if (current != null && !current.id.equals(from) && current.matched.size() < MAX_MEMBERS) {
-                    current.matched.putIfAbsent(from, 0L);
+                if (markSeen(from) && markSeen(to)) {
+                    campaigns.put(from, new Campaign(message.getType(), message.getTerm()));
                 }
             }
             default -> {}
         }
     }
 
+    /** Returns false if there are too many members. */
+    private boolean markSeen(MemberId member) {
+        if (lastSeenNanos.size() >= MAX_MEMBERS && !lastSeenNanos.containsKey(member)) {
+            return false;
+        }
+        lastSeenNanos.put(member, clock.nanoTime());
+        return true;
+    }
+
     private void fromLeader(MemberId from, MemberId to, Message message) {
         long term = message.getTerm();
+        if (term <= 0 || SafetyChecker.isUnchecked(message) || !markSeen(from) || !markSeen(to)) {
+            return;
+        }
         if (current == null || term > current.term) {
             elections++;
             current = new Leadership(from, term);
             leaders.clear();
             leaders.put(from, current);
         }
-        if (term < current.term || leaders.size() >= MAX_MEMBERS) {
+        if (term < current.term) {
             return;
         }
         Leadership leader = leaders.computeIfAbsent(from, id -> new Leadership(id, term));
         leader.commit = Math.max(leader.commit, message.getCommit());
-        if (leader.matched.size() < MAX_MEMBERS) {
-            leader.matched.putIfAbsent(to, 0L);
-        }
-        int entries = message.getEntriesCount();
-        if (entries > 0 && message.getEntries(entries - 1).getTerm() == term) {
-            leader.lastIndex =
-                    Math.max(leader.lastIndex, message.getEntries(entries - 1).getIndex());
-            leader.firstIndex = leader.firstIndex == 0 ? leader.lastIndex : leader.firstIndex;
+        commits += Math.max(0, leader.commit - highestCommit);
+        highestCommit = Math.max(highestCommit, leader.commit);
+        List<Entry> readable = message.getType() == MessageType.MsgApp ? SafetyChecker.readableEntries(message) : List.of();
+        leader.hasSentUnreadable |= readable.size() < message.getEntriesCount();
+        for (Entry entry : readable) {
+            if (entry.getTerm() == term) {
+                leader.firstIndex = leader.firstIndex == 0 ? entry.getIndex() : Math.min(leader.firstIndex, entry.getIndex());
+                leader.lastIndex = Math.max(leader.lastIndex, entry.getIndex());
+            }
         }
     }
 
     private void fromFollower(MemberId from, MemberId to, Message message) {
         Leadership leader = leaders.get(to);
-        if (leader == null || leader.term != message.getTerm() || message.getReject()) {
+        if (leader == null || !markSeen(from)) {
             return;
         }
-        long index = message.getType() == MessageType.MsgAppResp ? message.getIndex() : 0;
-        if (leader.matched.computeIfPresent(from, (id, known) -> Math.max(known, index)) != null) {
-            leader.responding.add(from);
-            current = leader;
+        if (message.getReject() || message.getTerm() != leader.term) {
+            leader.rejecting.put(from, message.getTerm());
+            return;
         }
+        if (message.getType() == MessageType.MsgAppResp) {
+            leader.matched.merge(from, message.getIndex(), Math::max);
+            leader.rejecting.remove(from);
+        }
+        leader.following.add(from);
+        current = leader;
     }
 
     /** Returns the leader of the highest term that has had one. It may have stepped down since. */
@@ -139,11 +178,23 @@ final class ClusterView {
                 .map(leader -> new Leader(
                         leader.id,
                         leader.term,
+                        elections,
                         leader.commit,
                         leader.firstIndex,
                         leader.lastIndex,
-                        new TreeMap<>(leader.matched),
-                        Set.copyOf(leader.responding)));
+                        leader.hasSentUnreadable,
+                        Map.copyOf(leader.matched),
+                        Set.copyOf(leader.following),
+                        Map.copyOf(leader.rejecting)));
+    }
+
+    /** Returns, in ID order, the members that sent or were sent a request or a response within the given time. */
+    synchronized List<MemberId> seenWithin(Duration time) {
+        long now = clock.nanoTime();
+        return lastSeenNanos.entrySet().stream()
+                .filter(member -> now - member.getValue() < time.toNanos())
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     /** Returns the latest campaign since {@link #forgetActivity} of each of these members that has had one. */
@@ -154,14 +205,38 @@ final class ClusterView {
                 .toList();
     }
 
+    /** Returns whether any member has campaigned or led since the last reset. */
+    synchronized boolean hasSeenRaft() {
+        return !lastSeenNanos.isEmpty();
+    }
+
     /** Returns the number of terms that have had a leader. */
     synchronized long elections() {
         return elections;
     }
 
+    /** Returns the number of entries that leaders have announced as committed. */
+    synchronized long commits() {
+        return commits;
+    }
+
     /** Forgets who has responded and campaigned, so that later queries show only what happens from now on. */
     synchronized void forgetActivity() {
-        leaders.values().forEach(leader -> leader.responding.clear());
+        for (Leadership leader : leaders.values()) {
+            leader.following.clear();
+            leader.rejecting.clear();
+            leader.hasSentUnreadable = false;
+        }
         campaigns.clear();
+    }
+
+    /** Forgets everything but the counts, because the members may start over with lower terms and shorter logs. */
+    synchronized void reset() {
+        group = -1;
+        current = null;
+        highestCommit = 0;
+        leaders.clear();
+        campaigns.clear();
+        lastSeenNanos.clear();
     }
 }

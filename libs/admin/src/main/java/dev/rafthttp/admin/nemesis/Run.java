@@ -1,23 +1,21 @@
 package dev.rafthttp.admin.nemesis;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonObject;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.faults.FaultAction;
 import dev.rafthttp.admin.faults.FaultInjector;
+import dev.rafthttp.admin.faults.FaultRule;
 import dev.rafthttp.admin.nemesis.ClusterView.Campaign;
 import dev.rafthttp.admin.nemesis.ClusterView.Leader;
+import dev.rafthttp.admin.nemesis.Recovery.Obstacle;
+import dev.rafthttp.admin.nemesis.Verdict.Outcome;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Queue;
-import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -33,62 +31,74 @@ final class Run {
     private final NemesisOptions options;
     private final FaultInjector faults;
     private final ClusterView view;
-    private final BooleanSupplier hasViolation;
-    private final Supplier<List<MemberId>> unreachable;
-    private final Function<MemberId, String> names;
+    private final Roster roster;
+    private final RunClock clock;
+    private final Supervisor supervisor;
     private final List<String> log = new ArrayList<>();
 
     private long electionsBefore;
+    private long commitsBefore;
     private Duration electionTimeout = MIN_ELECTION_TIMEOUT;
     private SplittableRandom random = new SplittableRandom(0);
     private Step step = Step.ISOLATED_LEADER;
-
-    /** The leader when it was first seen to be followed. Its last entry is the one that all must reach. */
-    private @Nullable Leader target;
+    private boolean hasMissedGoal;
 
     /** The leader at the start of the step. */
     private @Nullable Leader initial;
 
-    /** @param unreachable returns the members whose node is not running */
-    Run(
-            NemesisOptions options,
-            FaultInjector faults,
-            ClusterView view,
-            BooleanSupplier hasViolation,
-            Supplier<List<MemberId>> unreachable,
-            Function<MemberId, String> names) {
+    /** The other members of its group at that time, including stopped ones. */
+    private List<MemberId> peers = List.of();
+
+    /** The owner of a run. */
+    interface Supervisor {
+        /** Throws if the run must end now. */
+        void check() throws RunFailure;
+
+        void stepBegan(String description);
+
+        void healed();
+    }
+
+    Run(NemesisOptions options, FaultInjector faults, ClusterView view, Roster roster, RunClock clock, Supervisor supervisor) {
         this.options = options;
         this.faults = faults;
         this.view = view;
-        this.hasViolation = hasViolation;
-        this.unreachable = unreachable;
-        this.names = names;
+        this.roster = roster;
+        this.clock = clock;
+        this.supervisor = supervisor;
     }
 
-    /** Runs until all steps are done or one has failed. Returns why the cluster has not recovered, if that is so. */
-    Optional<String> execute() throws InterruptedException {
-        Random seeds = new Random(new SplittableRandom(options.seed()).nextLong());
-        Queue<Step> upcoming = new ArrayDeque<>();
+    /** Applies all steps, and returns normally if the cluster has passed. Leaves no fault rules. */
+    void execute() throws RunFailure {
+        SplittableRandom seeds = new SplittableRandom(options.seed());
         try {
-            Optional<String> problem = recover();
-            electionsBefore = view.elections();
-            while (log.size() < options.steps() && problem.isEmpty() && !hasViolation.getAsBoolean()) {
-                if (upcoming.isEmpty()) {
-                    // Use every step once before any is repeated.
-                    List<Step> all = new ArrayList<>(List.of(Step.values()));
-                    Collections.shuffle(all.subList(1, all.size()), seeds);
-                    upcoming.addAll(all);
-                }
-                step = upcoming.remove();
-                random = new SplittableRandom(seeds.nextLong());
-                view.forgetActivity();
-                step.apply(this);
-                problem = recover();
+            recover("before any fault");
+            if (options.steps().get(0) != Step.ISOLATED_LEADER) {
+                supervisor.stepBegan("drop all messages until a member campaigns, to measure the election timeout");
+                setRules(FaultRule.of(FaultAction.DROP));
+                measureElectionTimeout();
+                recover("after measuring the election timeout");
             }
-            return problem;
+            electionsBefore = view.elections();
+            commitsBefore = view.commits();
+            for (Step next : options.steps()) {
+                apply(next, seeds.split());
+            }
         } finally {
             heal();
         }
+        if (elections() == 0 && options.steps().contains(Step.ISOLATED_LEADER)) {
+            throw RunFailure.inconclusive("no leader was elected; a majority must remain when the leader is isolated");
+        }
+    }
+
+    private void apply(Step next, SplittableRandom choices) throws RunFailure {
+        step = next;
+        random = choices;
+        hasMissedGoal = false;
+        step.apply(this);
+        recover("after step " + log.size());
+        amend("; then " + roster.name(leader()) + " leads term " + initial().term());
     }
 
     /** Returns the number of leaders that were elected since the first step began. */
@@ -96,78 +106,67 @@ final class Run {
         return view.elections() - electionsBefore;
     }
 
+    /** Returns the number of entries that were committed since the first step began. */
+    long commits() {
+        return view.commits() - commitsBefore;
+    }
+
     /** Returns one line for each step that has begun. */
     List<String> log() {
         return List.copyOf(log);
     }
 
+    private void amend(String text) {
+        log.add(log.remove(log.size() - 1) + text);
+    }
+
     private void heal() {
-        clear();
+        setRules();
         release();
     }
 
-    private Optional<String> recover() throws InterruptedException {
+    private void recover(String when) throws RunFailure {
         heal();
-        Optional<String> problem = awaitCaughtUp(options.timeout());
-        if (problem.isEmpty() && !log.isEmpty() && !hasViolation.getAsBoolean()) {
-            log.add(log.remove(log.size() - 1) + "; then " + names.apply(currentLeader()) + " leads term "
-                    + currentTerm());
-        }
-        return problem;
+        supervisor.healed();
+        Recovery recovery = new Recovery(view, roster);
+        require(when, clock.nanoTime(), () -> {
+            initial = view.leader().orElse(null);
+            return recovery.obstacle(initial);
+        });
+        peers = roster.peersOf(initial());
     }
 
-    /** Waits until a leader has committed its entries, and all its running followers have them. */
-    void awaitCaughtUp(double electionTimeouts) throws InterruptedException {
-        Leader before = initial;
-        awaitCaughtUp(time(electionTimeouts));
-        initial = before;
+    /** Waits until there is no obstacle, and fails the run if one remains for the run's timeout. */
+    private void require(String when, long startNanos, Supplier<Optional<Obstacle>> check) throws RunFailure {
+        Duration left = options.timeout().minusNanos(clock.nanoTime() - startNanos);
+        Optional<Obstacle> obstacle = await(() -> check.get().isEmpty(), left) ? Optional.empty() : check.get();
+        if (obstacle.isPresent()) {
+            String summary = "within " + options.timeout().toMillis() + " ms, " + when + ": " + obstacle.get().description();
+            throw obstacle.get().isInconclusive()
+                    ? RunFailure.inconclusive("no evidence of progress " + summary)
+                    : new RunFailure(Outcome.NO_RECOVERY, "no recovery " + summary);
+        }
     }
 
-    private Optional<String> awaitCaughtUp(Duration limit) throws InterruptedException {
-        view.forgetActivity();
-        target = null;
-        return await(() -> whyNotCaughtUp().isEmpty(), limit) ? Optional.empty() : whyNotCaughtUp();
-    }
-
-    private Optional<String> whyNotCaughtUp() {
-        Leader leader = view.leader().orElse(null);
-        if (leader == null) {
-            return Optional.of("no leader has been elected");
-        }
-        if (leader.responding().isEmpty()) {
-            return Optional.of("no member responds to " + describe(leader) + ", and no other has been elected");
-        }
-        target = target != null && target.isSameAs(leader) ? target : leader;
-        long index = target.lastIndex();
-        List<MemberId> stopped = unreachable.get();
-        for (MemberId follower : leader.matched().keySet()) {
-            long matched = leader.matched().getOrDefault(follower, 0L);
-            if (!stopped.contains(follower) && !leader.responding().contains(follower)) {
-                return Optional.of(names.apply(follower) + " does not follow " + describe(leader));
-            }
-            if (!stopped.contains(follower) && matched < index) {
-                return Optional.of(names.apply(follower) + " has acknowledged entry " + matched + ", but not entry "
-                        + index + " of " + describe(leader));
-            }
-        }
-        if (leader.commit() < index) {
-            return Optional.of(
-                    describe(leader) + " has committed entry " + leader.commit() + ", but not entry " + index);
-        }
-        initial = leader;
-        return Optional.empty();
-    }
-
-    private String describe(Leader leader) {
-        return "leader " + names.apply(leader.id()) + " (term " + leader.term() + ")";
+    private Leader initial() {
+        return Objects.requireNonNull(initial);
     }
 
     // Operations for the steps.
 
     /** Describes the step. Call once, before its first rule. */
     void note(String format, MemberId... members) {
-        log.add(step.label() + ": "
-                + format.formatted(Stream.of(members).map(names).toArray()));
+        String line = step.label() + ": " + format.formatted(Stream.of(members).map(roster::name).toArray());
+        log.add(line);
+        supervisor.stepBegan(log.size() + ". " + line);
+    }
+
+    /** Marks the step in the report unless it has reached a goal. Only the first missed goal of a step is shown. */
+    void goal(boolean isReached, String otherwise) {
+        if (!isReached && !hasMissedGoal) {
+            hasMissedGoal = true;
+            amend(" [goal not reached: " + otherwise + "]");
+        }
     }
 
     SplittableRandom random() {
@@ -176,12 +175,12 @@ final class Run {
 
     /** Returns the leader at the start of the step. */
     MemberId leader() {
-        return Objects.requireNonNull(initial).id();
+        return initial().id();
     }
 
     /** Returns the members that followed it, in ID order. There is at least one. */
     List<MemberId> followers() {
-        return Objects.requireNonNull(initial).responding().stream().sorted().toList();
+        return initial().following().stream().sorted().toList();
     }
 
     List<MemberId> members() {
@@ -192,48 +191,35 @@ final class Run {
         return followers().get(random.nextInt(followers().size()));
     }
 
-    MemberId currentLeader() {
-        return view.leader().map(Leader::id).orElseGet(this::leader);
-    }
-
-    long currentTerm() {
-        return view.leader().map(Leader::term).orElse(0L);
+    Leader currentLeader() {
+        return view.leader().orElseGet(this::initial);
     }
 
     boolean hasNewLeader() {
-        return !currentLeader().equals(leader());
+        return !currentLeader().id().equals(leader());
     }
 
-    /** Returns whether the current leader has committed an entry of its own term. */
-    boolean hasCommitted() {
-        return view.leader()
-                .filter(leader -> leader.firstIndex() > 0 && leader.commit() >= leader.firstIndex())
-                .isPresent();
+    /** Returns whether the current leader has sent entries that a member has not acknowledged. */
+    boolean isBehind(MemberId member) {
+        Leader leader = currentLeader();
+        return leader.matched().getOrDefault(member, 0L) < leader.lastIndex();
     }
 
-    /** Returns the campaigns since the start of the step, or since the last change of the rules or release. */
+    /** Returns the campaigns since the last change of the rules or release. */
     List<Campaign> campaignsOf(List<MemberId> members) {
         return view.campaignsOf(members);
     }
 
-    /** Adds rules. Those that were added earlier take precedence. */
-    void add(Rule... rules) {
-        JsonArray list = new JsonArray();
-        Stream.of(rules).forEach(rule -> list.add(rule.json()));
-        JsonObject plan = new JsonObject();
-        plan.addProperty("seed", options.seed());
-        plan.add("rules", list);
-        faults.add(plan, name -> Optional.empty());
+    /** Replaces all rules at once. Earlier rules take precedence. Held messages remain held. */
+    void setRules(FaultRule... rules) {
+        faults.replace(options.seed(), List.of(rules));
         view.forgetActivity();
     }
 
-    void isolate(MemberId member) {
-        add(Rule.drop().from(member), Rule.drop().to(member));
-    }
-
-    /** Removes all rules. Held messages remain held. */
-    void clear() {
-        faults.clear();
+    /** Replaces all rules with those that isolate a member, followed by the given ones. */
+    void isolate(MemberId member, FaultRule... others) {
+        FaultRule drop = FaultRule.of(FaultAction.DROP);
+        setRules(Stream.concat(Stream.of(drop.from(member), drop.to(member)), Stream.of(others)).toArray(FaultRule[]::new));
     }
 
     /** Sends the held messages. */
@@ -242,12 +228,33 @@ final class Run {
         faults.releaseDelayed();
     }
 
-    /** Measures how long the followers of a leader that has just been isolated wait before they campaign. */
-    void measureElectionTimeout() throws InterruptedException {
-        long start = System.nanoTime();
-        if (await(() -> !campaignsOf(followers()).isEmpty(), options.timeout())) {
-            electionTimeout =
-                    Collections.max(List.of(Duration.ofNanos(System.nanoTime() - start), MIN_ELECTION_TIMEOUT));
+    /**
+     * Requires the followers of a leader that has just been isolated to elect another and commit, if they are a
+     * majority. Also measures the election timeout.
+     *
+     * @return false if they are not a majority
+     */
+    boolean requireFailover() throws RunFailure {
+        long start = clock.nanoTime();
+        measureElectionTimeout();
+        Recovery recovery = new Recovery(view, roster);
+        require(
+                "while " + roster.describe(initial()) + " is isolated",
+                start,
+                () -> recovery.obstacleToFailover(initial()).filter(any -> hasMajorityWithoutLeader()));
+        return hasMajorityWithoutLeader();
+    }
+
+    private boolean hasMajorityWithoutLeader() {
+        List<MemberId> voters = peers.stream().filter(roster::isVoter).toList();
+        return voters.stream().filter(roster::isRequired).count() > (voters.size() + 1) / 2;
+    }
+
+    /** Measures how long followers that have just lost their leader wait before they campaign. */
+    private void measureElectionTimeout() throws RunFailure {
+        long start = clock.nanoTime();
+        if (await(() -> !campaignsOf(followers()).isEmpty() || hasNewLeader(), options.timeout())) {
+            electionTimeout = Collections.max(List.of(Duration.ofNanos(clock.nanoTime() - start), MIN_ELECTION_TIMEOUT));
         }
     }
 
@@ -257,33 +264,58 @@ final class Run {
                 List.of(Duration.ofNanos((long) (electionTimeout.toNanos() * electionTimeouts)), options.timeout()));
     }
 
-    /** Waits for a leader that satisfies the condition, and to which a follower has responded. */
-    void awaitLeader(Predicate<MemberId> condition, double electionTimeouts) throws InterruptedException {
-        await(
-                () -> view.leader()
-                        .filter(leader -> condition.test(leader.id())
-                                && !leader.responding().isEmpty())
-                        .isPresent(),
-                electionTimeouts);
+    /** Waits until all members have a new entry, without failing the run if they do not. */
+    void awaitRecovery(double electionTimeouts) throws RunFailure {
+        Recovery recovery = new Recovery(view, roster);
+        await(() -> recovery.obstacle(currentLeader()).isEmpty(), electionTimeouts);
     }
 
-    void pause(double electionTimeouts) throws InterruptedException {
+    /** Waits for a leader that satisfies the condition, and that a member follows. Returns false on timeout. */
+    boolean awaitLeader(Predicate<Leader> condition, double electionTimeouts) throws RunFailure {
+        return await(() -> view.leader().filter(leader -> !leader.following().isEmpty()).filter(condition).isPresent(), electionTimeouts);
+    }
+
+    /** Waits until another member than at the start of the step leads. Returns false on timeout. */
+    boolean awaitNewLeader(double electionTimeouts) throws RunFailure {
+        return awaitLeader(leader -> !leader.id().equals(leader()), electionTimeouts);
+    }
+
+    void pause(double electionTimeouts) throws RunFailure {
         await(() -> false, electionTimeouts);
     }
 
-    void await(BooleanSupplier condition, double electionTimeouts) throws InterruptedException {
-        await(condition, time(electionTimeouts));
+    /** Returns false on timeout. */
+    boolean await(BooleanSupplier condition, double electionTimeouts) throws RunFailure {
+        return await(condition, time(electionTimeouts));
     }
 
-    /** Returns false on timeout. After a violation, all waits end at once. */
-    private boolean await(BooleanSupplier condition, Duration limit) throws InterruptedException {
-        long deadline = System.nanoTime() + limit.toNanos();
-        while (!condition.getAsBoolean() && !hasViolation.getAsBoolean()) {
-            if (System.nanoTime() - deadline >= 0) {
+    private boolean await(BooleanSupplier condition, Duration limit) throws RunFailure {
+        long deadline = clock.nanoTime() + limit.toNanos();
+        while (true) {
+            supervisor.check();
+            checkNodes();
+            if (condition.getAsBoolean()) {
+                return true;
+            }
+            if (clock.nanoTime() - deadline >= 0) {
                 return false;
             }
-            Thread.sleep(POLL_MILLIS);
+            try {
+                clock.sleep(POLL_MILLIS);
+            } catch (InterruptedException e) {
+                // The supervisor ends the run.
+                Thread.currentThread().interrupt();
+            }
         }
-        return true;
+    }
+
+    private void checkNodes() throws RunFailure {
+        Optional<MemberId> crashed = roster.crashed();
+        if (crashed.isPresent()) {
+            throw new RunFailure(
+                    Outcome.NODE_STOPPED,
+                    "node " + roster.name(crashed.get()) + " stopped and did not reconnect; if the test stops it on purpose,"
+                            + " announce that with the helper's method for an expected stop");
+        }
     }
 }

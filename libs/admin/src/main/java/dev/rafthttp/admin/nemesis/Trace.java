@@ -4,6 +4,11 @@ import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.MessageSize;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.safety.SafetyViolation;
+import java.util.Map;
+import java.util.Optional;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.file.Files;
@@ -26,8 +31,8 @@ final class Trace {
 
     private record Line(long timeMillis, RoutedMessage routed, long bytes) {}
 
-    synchronized void add(RoutedMessage routed) {
-        Line line = new Line(System.currentTimeMillis(), routed, LINE_BYTES + MessageSize.heapBytes(routed.message()));
+    synchronized void add(RoutedMessage routed, long epochMillis) {
+        Line line = new Line(epochMillis, routed, LINE_BYTES + MessageSize.heapBytes(routed.message()));
         lines.add(line);
         bytes += line.bytes;
         while (bytes > MAX_BYTES) {
@@ -35,19 +40,28 @@ final class Trace {
         }
     }
 
+    void markFault(Message message, String action) {}
+
+    void beginStep(String description, long epochMillis) {}
+
+    void endStep(long epochMillis) {}
+
+    synchronized void clear() { lines.clear(); bytes = 0; }
+
     /** Writes a new temporary file in the format of {@code rafthttp tap --output}. */
-    Path write() throws IOException {
+    Path write(Path file, Map<MemberId, String> names, String report, Optional<SafetyViolation> violation) throws IOException {
         List<Line> all;
         synchronized (this) {
             all = List.copyOf(lines);
         }
-        Path file = Files.createTempFile("rafthttp-trace-", ".jsonl");
-        try (Writer out = Files.newBufferedWriter(file)) {
+        Path partial = Files.createTempFile(file.getParent(), ".partial", "");
+        try (Writer out = Files.newBufferedWriter(partial)) {
             for (Line line : all) {
                 out.write("{\"time\":\"" + Instant.ofEpochMilli(line.timeMillis) + "\","
                         + MessageJson.fields(line.routed) + "}\n");
             }
         }
-        return file;
+        Files.move(partial, file);
+ return Files.writeString(Path.of(file.toString().replace(".jsonl", ".html")), "<svg></svg>");
     }
 }

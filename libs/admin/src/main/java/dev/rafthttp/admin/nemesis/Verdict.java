@@ -19,10 +19,13 @@ public record Verdict(Outcome outcome, String report, Optional<Long> seed, List<
         /** The safety checker has found a violation. */
         @SerializedName("violation")
         VIOLATION,
-        /** The cluster had no working leader within the timeout, although the network was healed. */
+        /** A node stopped, and the test had not announced that. */
+        @SerializedName("node-stopped")
+        NODE_STOPPED,
+        /** A connected majority did not elect a leader and commit, or a member did not catch up, within the timeout. */
         @SerializedName("no-recovery")
         NO_RECOVERY,
-        /** The run caused no election, or no message could be checked. */
+        /** The run proves nothing, for example because no entry was appended or the entries cannot be read. */
         @SerializedName("inconclusive")
         INCONCLUSIVE
     }

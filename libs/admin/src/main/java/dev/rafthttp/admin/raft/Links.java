@@ -18,8 +18,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * outbound sides of a stream together, so when a member stops, the links from that member to healthy members also go
  * down. The healthy members are not reported as unreachable in that case.
  *
- * <p>Thread-safe. No other lock is acquired while holding this object's lock.
+ * <p>Thread-safe. Only the reachability listener acquires another lock while this object's lock is held.
  */
 final class Links {
 
@@ -42,6 +44,8 @@ final class Links {
     private final List<Link> links = new ArrayList<>();
     private final Map<MemberId, Long> lastSeenAt = new HashMap<>();
     private final Outages outages = new Outages();
+
+    private BiConsumer<MemberId, Boolean> reachability = (member, isReachable) -> {};
 
     /** A snapshot of the known members and their reachability. */
     record View(Set<MemberId> members, Set<MemberId> unreachable) {
@@ -73,6 +77,16 @@ final class Links {
                 evaluate();
             }
         }
+    }
+
+    synchronized void onReachability(BiConsumer<MemberId, Boolean> listener) {
+        reachability = listener;
+    }
+
+    synchronized Set<MemberId> peersOf(MemberId member) {
+        // A member can also become unreachable because time has passed, which the listener must learn.
+        evaluate();
+        return links.stream().filter(link -> link.from.equals(member)).map(link -> link.to).collect(Collectors.toSet());
     }
 
     synchronized List<RaftStatus.Outage> outages() {
@@ -112,6 +126,7 @@ final class Links {
             }
         });
         outages.update(losses, unreachable, now);
+        inbound.keySet().forEach(member -> reachability.accept(member, !unreachable.contains(member)));
         return new View(inbound.keySet(), unreachable);
     }
 

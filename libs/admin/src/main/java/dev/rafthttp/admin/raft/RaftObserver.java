@@ -18,6 +18,7 @@ import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
 /**
@@ -109,6 +110,29 @@ public final class RaftObserver {
      */
     public void voters(Set<MemberId> members) {
         knownVoters = Optional.of(Set.copyOf(members));
+    }
+
+    /** Returns whether a member votes in group 0, which is assumed unless the voters are known. */
+    public boolean isVoter(MemberId member) {
+        return knownVoters.map(voters -> voters.contains(member)).orElse(true);
+    }
+
+    /** Returns whether a member has a local transport with peers, or is such a peer. */
+    public boolean isMember(MemberId member) {
+        return links.evaluate().members().contains(member);
+    }
+
+    /** Returns the peers of a member's local transport, without its remotes. */
+    public Set<MemberId> peersOf(MemberId member) {
+        return links.peersOf(member);
+    }
+
+    /**
+     * Sets the listener that is told, repeatedly, whether each member is reachable. It is called with a lock held, and
+     * must not call this observer.
+     */
+    public void onReachability(BiConsumer<MemberId, Boolean> listener) {
+        links.onReachability(listener);
     }
 
     /** Returns the current status. Runs in time linear in the number of groups. */

@@ -46,7 +46,15 @@ public final class SafetyWatch {
     private final EventLog.Buffer events;
     private final Map<SafetyProperty, LongAdder> counts = new EnumMap<>(SafetyProperty.class);
 
-    private volatile boolean hasViolation;
+    private volatile Listener listener = new Listener() {};
+
+    /** Follows the checker. No method may block. */
+    public interface Listener {
+        default void violated(SafetyViolation violation) {}
+
+        /** Called after the checker has forgotten all messages and violations. */
+        default void reset() {}
+    }
 
     /**
      * @param experiment determines whether safety checking is enabled
@@ -71,13 +79,18 @@ public final class SafetyWatch {
         }
     }
 
-    /** Returns whether the {@link #report} has a violation. Does not lock. */
-    public boolean hasViolation() {
-        return hasViolation;
+    public void setListener(Listener listener) {
+        this.listener = listener;
+    }
+
+    /** Forgets all messages and violations, for members that start over with the same IDs. */
+    public void reset() {
+        checker.ifPresent(SafetyChecker::forget);
+        listener.reset();
     }
 
     private void violated(SafetyViolation violation) {
-        hasViolation = true;
+        listener.violated(violation);
         LOG.error(
                 "{} violated: {}; first: {}; second: {}",
                 violation.property().label(),
@@ -127,8 +140,7 @@ public final class SafetyWatch {
                     HttpStatus.FORBIDDEN_403,
                     Json.errorOf("safety checking is disabled; restart with " + Experiment.CHECK_SAFETY));
         } else if (HttpMethod.DELETE.is(request.getMethod())) {
-            hasViolation = false;
-            checker.get().forget();
+            reset();
             response.setStatus(HttpStatus.NO_CONTENT_204);
             callback.succeeded();
         } else {

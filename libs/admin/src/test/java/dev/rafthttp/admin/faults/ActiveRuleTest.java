@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.time.Duration;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class ActiveRuleTest {
@@ -26,7 +26,7 @@ class ActiveRuleTest {
         FaultPlan plan = FaultPlan.parse(
                 JsonParser.parseString("{\"rules\":[{\"action\":\"throttle\",\"bytesPerSecond\":1}]}")
                         .getAsJsonObject(),
-                name -> Optional.empty());
+                MemberId::parse);
         ActiveRule rule = new ActiveRule(plan.rules().get(0), 1, 0, 100);
         int limit = ActiveRule.MAX_DIRECTIONS / 100;
         long hour = Duration.ofHours(1).toNanos();

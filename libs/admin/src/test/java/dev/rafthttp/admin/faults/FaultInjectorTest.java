@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonParser;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.fixture.TestMessages;
@@ -14,7 +15,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
@@ -61,7 +61,7 @@ class FaultInjectorTest {
         faults.set(FaultPlan.parse(
                 JsonParser.parseString("{\"seed\":" + seed + ",\"rules\":[" + rules + "]}")
                         .getAsJsonObject(),
-                name -> Optional.empty()));
+                MemberId::parse));
     }
 
     private void pass(int first, int last) {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class FaultPlanTest {
     private static FaultPlan parse(String json) {
         JsonObject object = JsonParser.parseString(json).getAsJsonObject();
-        return FaultPlan.parse(object, name -> name.equals("anna") ? Optional.of(new MemberId(0xa)) : Optional.empty());
+        return FaultPlan.parse(object, name -> name.equals("anna") ? new MemberId(0xa) : MemberId.parse(name));
     }
 
     @Test
