@@ -55,6 +55,50 @@ class CheckCommandTest {
     }
 
     @Test
+    void shouldIgnoreOnlyTheNamedProperty() throws IOException {
+        assertThat(run("check", "--ignore", "election-safety", trace("one", 1), trace("two", 2)))
+                .isZero();
+        assertThat(out.toString(StandardCharsets.UTF_8))
+                .isEqualTo("messages checked: 2, safety violations: 0, ignored: 1\n");
+        assertThat(run("check", "--ignore", "single-vote", trace("one", 1), trace("two", 2)))
+                .isEqualTo(3);
+        assertThat(run("check", "--ignore", "votes", trace("one", 1))).isEqualTo(2);
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("single-vote");
+    }
+
+    @Test
+    void shouldDrawNamesStepsFaultsAndProofFromSeveralFiles() throws IOException {
+        Path page = directory.resolve("page.html");
+        Path recorded = Files.writeString(directory.resolve("recorded"), """
+                {"names":{"1":"db1"},"report":"no recovery"}
+                {"time":"2026-12-24T03:29:00Z","step":"isolate db1"}
+                {"time":"2026-12-24T03:29:01Z","fault":"drop","message":{"type":"MsgApp","from":1,"to":2,"term":5}}
+                {"time":"2026-12-24T03:29:02Z","step":null}
+                """);
+
+        assertThat(run("check", "--diagram", page.toString(), trace("two", 2), recorded.toString()))
+                .isEqualTo(3);
+
+        assertThat(Files.readString(page))
+                .containsSubsequence(
+                        "two leaders",
+                        "no recovery",
+                        ">db1<",
+                        "isolate db1",
+                        "proof dropped",
+                        "faults are removed",
+                        "id='proof-1'");
+    }
+
+    @Test
+    void shouldFailWhenDiagramWouldOverwriteTraceOrCannotBeWritten() throws IOException {
+        assertThat(run("check", "--diagram", trace("one", 1), trace("two", 1))).isEqualTo(2);
+        assertThat(run("check", "--diagram", directory + "/none/page.html", trace("one", 1)))
+                .isEqualTo(1);
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("ending in .html", "cannot write");
+    }
+
+    @Test
     void shouldFailWhenFileIsMissing() {
         assertThat(run("check")).isEqualTo(2);
         assertThat(run("check", directory.resolve("none").toString())).isEqualTo(1);

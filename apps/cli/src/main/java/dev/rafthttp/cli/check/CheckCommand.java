@@ -1,19 +1,32 @@
 package dev.rafthttp.cli.check;
 
+import dev.rafthttp.admin.trace.Diagram;
+import dev.rafthttp.admin.trace.TraceRecord;
+import dev.rafthttp.admin.trace.TraceRecord.Sent;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.safety.SafetyChecker;
+import dev.rafthttp.safety.SafetyProperty;
 import dev.rafthttp.safety.SafetyReport;
+import dev.rafthttp.safety.SafetyViolation;
 import java.io.FileInputStream;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code rafthttp check}: checks Raft safety properties in a trace recorded by {@code tap}. */
@@ -23,13 +36,14 @@ import picocli.CommandLine.Parameters;
                 + " conflicting messages.",
         exitCodeList = {
             "0:No violations found",
-            "1:A file is unreadable or is not a valid trace",
+            "1:A file is unreadable or is not a valid trace, or the diagram cannot be written",
             Commands.EXIT_2,
             "3:A safety property was violated",
             "4:The trace contains no messages that can be checked"
         })
 @Examples("""
         rafthttp check trace.jsonl
+        rafthttp check --ignore single-vote --diagram trace.html trace.jsonl
         zcat trace.jsonl.gz | rafthttp check -
         """)
 public final class CheckCommand implements Callable<Integer> {
@@ -49,6 +63,35 @@ public final class CheckCommand implements Callable<Integer> {
             description = "Trace files written by tap --output, or - for standard input.")
     private List<String> files = List.of();
 
+    @Option(
+            names = "--diagram",
+            paramLabel = "FILE",
+            converter = PageFile.class,
+            description = "HTML file to write, with a space-time diagram of the first violation, or else of the end of"
+                    + " the trace.")
+    private @Nullable Path page;
+
+    @Option(
+            names = "--ignore",
+            paramLabel = "PROPERTY",
+            split = ",",
+            description = "Safety property whose violations are not reported, such as single-vote. Repeatable.")
+    private List<SafetyProperty> ignored = new ArrayList<>();
+
+    private final Diagram diagram = new Diagram();
+    private long violations;
+
+    /** Requires the extension, so that {@code --diagram *.jsonl} cannot overwrite a trace. */
+    static final class PageFile implements ITypeConverter<Path> {
+        @Override
+        public Path convert(String text) {
+            if (!text.endsWith(".html")) {
+                throw new IllegalArgumentException("expected the name of the page to write, ending in .html");
+            }
+            return Path.of(text);
+        }
+    }
+
     public CheckCommand(InputStream in, PrintStream out, PrintStream err) {
         this.in = in;
         this.out = out;
@@ -58,12 +101,12 @@ public final class CheckCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         log.apply();
-        SafetyChecker checker = new SafetyChecker(SafetyChecker.DEFAULT_ENTRIES, out::println);
+        SafetyChecker checker = new SafetyChecker(SafetyChecker.DEFAULT_ENTRIES, this::onViolation);
         for (String file : files) {
             try (InputStream trace = file.equals("-") ? in : new FileInputStream(file)) {
                 TraceReader.read(
                         trace,
-                        (routed, timeMillis) -> checker.saw(routed.group(), routed.message(), timeMillis),
+                        record -> onRecord(record, checker),
                         gap -> err.println("rafthttp check: " + file + ": " + gap));
             } catch (FileNotFoundException e) {
                 err.println("rafthttp check: cannot read " + e.getMessage());
@@ -73,7 +116,37 @@ public final class CheckCommand implements Callable<Integer> {
                 return 1;
             }
         }
-        SafetyReport report = checker.report();
+        int status = summarize(checker.report());
+        if (page != null) {
+            try {
+                Files.write(page, diagram.toHtml().getBytes(StandardCharsets.UTF_8));
+            } catch (IOException e) {
+                err.println("rafthttp check: cannot write " + page + ": " + Failures.brief(e));
+                return 1;
+            }
+            out.println("diagram: " + page);
+        }
+        return status;
+    }
+
+    private void onRecord(TraceRecord record, SafetyChecker checker) {
+        if (page != null) {
+            diagram.add(record);
+        }
+        if (record instanceof Sent sent) {
+            checker.saw(sent.routed().group(), sent.routed().message(), sent.epochMillis());
+        }
+    }
+
+    private void onViolation(SafetyViolation violation) {
+        if (!ignored.contains(violation.property())) {
+            violations++;
+            out.println(violation);
+            diagram.highlight(violation);
+        }
+    }
+
+    private int summarize(SafetyReport report) {
         if (report.isInconclusive()) {
             err.println("rafthttp check: no checkable messages found (" + report.messages()
                     + " read); only append, heartbeat, vote and snapshot messages with a term can be checked");
@@ -81,7 +154,7 @@ public final class CheckCommand implements Callable<Integer> {
         }
         String skipped = report.skipped() == 0 ? "" : ", skipped: " + report.skipped();
         out.println("messages checked: " + (report.messages() - report.skipped()) + skipped + ", safety violations: "
-                + report.count());
-        return report.count() == 0 ? 0 : EXIT_VIOLATION;
+                + violations + (ignored.isEmpty() ? "" : ", ignored: " + (report.count() - violations)));
+        return violations == 0 ? 0 : EXIT_VIOLATION;
     }
 }

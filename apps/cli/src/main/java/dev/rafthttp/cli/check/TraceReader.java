@@ -1,11 +1,16 @@
 package dev.rafthttp.cli.check;
 
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.admin.trace.TraceRecord;
+import dev.rafthttp.admin.trace.TraceRecord.Header;
+import dev.rafthttp.admin.trace.TraceRecord.Sent;
+import dev.rafthttp.admin.trace.TraceRecord.StepChange;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import java.io.BufferedReader;
@@ -15,22 +20,23 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.ObjLongConsumer;
 
-/** Parses a trace in the JSON Lines format of {@code GET /v1/tap}. */
+/** Parses a trace in the JSON Lines format of {@code GET /v1/tap}, with the records that the nemesis adds. */
 final class TraceReader {
     private TraceReader() {}
 
     /**
      * Reads the whole trace. Tolerates a truncated last line, because tap may still be writing it.
      *
-     * @param messages receives each message and its timestamp in epoch milliseconds
+     * @param records receives each record
      * @param gaps receives a description of each gap in the trace
      * @throws IOException if the trace cannot be read or contains an invalid line
      */
-    static void read(InputStream trace, ObjLongConsumer<RoutedMessage> messages, Consumer<String> gaps)
-            throws IOException {
+    static void read(InputStream trace, Consumer<TraceRecord> records, Consumer<String> gaps) throws IOException {
         BufferedReader lines = new BufferedReader(new InputStreamReader(
                 new BoundedLines(trace, Runtime.getRuntime().maxMemory() / 2), StandardCharsets.UTF_8));
         long number = 0;
@@ -44,8 +50,15 @@ final class TraceReader {
                 } else if (json.has("time") && json.has("message")) {
                     Message message = MessageJson.parse(
                             StandardCharsets.UTF_8.encode(json.get("message").toString()));
-                    messages.accept(
-                            routed(json, message), epochMillis(json.get("time").getAsString(), number));
+                    records.accept(new Sent(
+                            epochMillis(json.get("time").getAsString(), number),
+                            routed(json, message),
+                            text(json, "fault")));
+                } else if (json.has("time") && json.has("step")) {
+                    records.accept(
+                            new StepChange(epochMillis(json.get("time").getAsString(), number), text(json, "step")));
+                } else if (json.has("names")) {
+                    records.accept(header(json));
                 } else {
                     throw new IOException("line " + number
                             + ": record must contain either \"missed\" or both \"time\" and \"message\"");
@@ -61,6 +74,21 @@ final class TraceReader {
                 gaps.accept("line " + number + " is truncated; ignoring it");
             }
         }
+    }
+
+    private static Optional<String> text(JsonObject line, String field) {
+        return Optional.ofNullable(line.get(field))
+                .filter(value -> !value.isJsonNull())
+                .map(JsonElement::getAsString);
+    }
+
+    private static Header header(JsonObject line) {
+        Map<MemberId, String> names = new HashMap<>();
+        line.get("names")
+                .getAsJsonObject()
+                .asMap()
+                .forEach((id, name) -> names.put(MemberId.parse(id), name.getAsString()));
+        return new Header(names, text(line, "report").orElse(""));
     }
 
     private static long epochMillis(String timestamp, long lineNumber) throws IOException {

@@ -26,7 +26,7 @@ public class TraceReaderFuzzTest {
 
     private static void check(byte[] input) {
         try {
-            TraceReader.read(new ByteArrayInputStream(input), (routed, timeMillis) -> {}, gap -> {});
+            TraceReader.read(new ByteArrayInputStream(input), record -> {}, gap -> {});
         } catch (IOException e) {
             assertThat(e).hasMessageMatching("(?s).*(offset|line) \\d+.*");
         }

@@ -6,6 +6,7 @@ import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.nemesis.Verdict.Outcome;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.safety.SafetyWatch;
+import dev.rafthttp.admin.trace.MemberNames;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.safety.SafetyProperty;
@@ -21,8 +22,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,9 +32,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class Nemesis {
     private static final Logger LOG = LoggerFactory.getLogger(Nemesis.class);
-
-    /** Shorter IDs could be ordinary numbers, and are usually the names as well. */
-    private static final Pattern LONG_ID = Pattern.compile("\\b[0-9a-f]{8,16}\\b");
 
     /** The trace ends this many messages after a violation, so that later ones cannot displace its evidence. */
     private static final int MESSAGES_AFTER_VIOLATION = 50;
@@ -206,14 +202,7 @@ public final class Nemesis {
     }
 
     private static RunFailure failureOf(SafetyViolation violation, Map<MemberId, String> names) {
-        String text = violation.property().label() + " violated: " + violation.description() + "\n  " + violation.first() + "\n  " + violation.second();
-        String named = LONG_ID.matcher(text)
-                .replaceAll(id -> Matcher.quoteReplacement(names.entrySet().stream()
-                        .filter(member -> member.getKey().toString().equals(id.group()))
-                        .map(Map.Entry::getValue)
-                        .findAny()
-                        .orElse(id.group())));
-        return new RunFailure(Outcome.VIOLATION, named);
+        return new RunFailure(Outcome.VIOLATION, new MemberNames(names).describe(violation));
     }
 
     private Verdict failed(RunFailure failure, Optional<SafetyViolation> violation, Map<MemberId, String> names, Path file) {

@@ -122,12 +122,12 @@ final class Run {
 
     private void heal() {
         setRules();
+        supervisor.healed();
         release();
     }
 
     private void recover(String when) throws RunFailure {
         heal();
-        supervisor.healed();
         Recovery recovery = new Recovery(view, roster);
         require(when, clock.nanoTime(), () -> {
             initial = view.leader().orElse(null);

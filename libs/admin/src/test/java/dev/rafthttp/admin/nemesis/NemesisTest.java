@@ -218,6 +218,7 @@ class NemesisTest {
         assertThat(cluster.progress.get(0)).contains("seed 7").endsWith(verdict.trace().orElseThrow());
         assertThat(cluster.progress.get(1)).isEqualTo("nemesis: 1. isolated-leader: isolate leader a");
         assertThat(cluster.hasRuleFor(vote(0xa, 1))).isFalse();
+        assertThat(Path.of(verdict.trace().orElseThrow())).content().contains("\"fault\":\"drop\"", "\"step\":null");
     }
 
     @Test

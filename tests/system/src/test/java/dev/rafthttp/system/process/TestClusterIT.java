@@ -82,26 +82,34 @@ class TestClusterIT extends SidecarFixture {
     }
 
     @Test
-    void shouldExplainViolationAndLeaveOnlyItsTrace() throws Exception {
+    void shouldExplainViolationAndLeaveOnlyItsTraceAndDiagram() throws Exception {
         start();
+        assertThat(call("PUT", "/v1/faults", "{\"rules\": [{\"action\": \"drop\"}]}")
+                        .statusCode())
+                .isEqualTo(200);
         attach(0).send(message(MessageType.MsgVoteResp, 0, 1), message(MessageType.MsgVoteResp, 0, 2));
         awaitChecked(2);
 
         JsonObject verdict = json(call("POST", "/v1/nemesis", "{\"seed\": 7}"));
 
         Path trace = Path.of(verdict.get("trace").getAsString());
+        Path page = Path.of(trace.toString().replace(".jsonl", ".html"));
         assertThat(verdict.get("outcome").getAsString()).isEqualTo("violation");
         assertThat(verdict.get("report").getAsString())
                 .contains("single-vote violated: member node1 voted twice", "from node1 to b", "from node1 to c")
-                .contains("seed 7", "trace: " + trace);
+                .contains("seed 7", "trace: " + trace, "diagram: " + page);
         assertThat(json(call("DELETE", "/v1/cluster", "")).get("outcome").getAsString())
                 .isEqualTo("passed");
         assertThat(process.awaitExit(AWAIT_TIMEOUT)).isZero();
         assertThat(temporary.toFile().list())
-                .containsExactly(trace.getFileName().toString());
-        Command.Result check = Jvm.rafthttp(List.of("check", trace.toString())).run();
+                .containsExactlyInAnyOrder(
+                        trace.getFileName().toString(), page.getFileName().toString());
+        Path redrawn = directory.resolve("redrawn.html");
+        Command.Result check = Jvm.rafthttp(List.of("check", "--diagram", redrawn.toString(), trace.toString()))
+                .run();
         assertThat(check.status()).isEqualTo(3);
         assertThat(check.output()).contains("voted twice");
+        assertThat(Files.readString(page)).contains(">node1<", "proof dropped").isEqualTo(Files.readString(redrawn));
     }
 
     @Test
