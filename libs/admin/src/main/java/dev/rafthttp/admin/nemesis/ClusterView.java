@@ -29,6 +29,7 @@ final class ClusterView {
     private long elections;
     private long commits;
     private long highestCommit;
+    private long misnumberedAppends;
     private @Nullable Leadership current;
 
     /** The leaders of the highest term. openraft can have several, of which only the last gets responses. */
@@ -44,6 +45,7 @@ final class ClusterView {
      * @param firstIndex the first entry of its own term that it has sent, or 0
      * @param lastIndex the last entry of its own term that it has sent, or 0
      * @param hasSentUnreadable whether it has sent other entries since {@link #forgetActivity}
+     * @param silence the time since its last append or heartbeat
      * @param matched the last entry that each member has acknowledged
      * @param following the members that have accepted a message since {@link #forgetActivity}
      * @param rejecting the members that have rejected one or responded in another term since then, with that term
@@ -56,6 +58,7 @@ final class ClusterView {
             long firstIndex,
             long lastIndex,
             boolean hasSentUnreadable,
+            Duration silence,
             Map<MemberId, Long> matched,
             Set<MemberId> following,
             Map<MemberId, Long> rejecting) {
@@ -82,6 +85,7 @@ final class ClusterView {
         long commit;
         long firstIndex;
         long lastIndex;
+        long lastSentNanos;
         boolean hasSentUnreadable;
 
         Leadership(MemberId id, long term) {
@@ -97,6 +101,10 @@ final class ClusterView {
     synchronized void observe(RoutedMessage routed) {
         Message message = routed.message();
         if (routed.from() == 0 || routed.to() == 0 || Long.compareUnsigned(routed.group(), group) > 0) {
+            return;
+        }
+        if (message.getTerm() <= 0 && (routed.group() != group || message.getType() != MessageType.MsgAppResp)) {
+            // Adapters send such messages for their own purposes. Only a response matters, for a diagnosis.
             return;
         }
         if (routed.group() != group) {
@@ -129,7 +137,7 @@ final class ClusterView {
 
     private void fromLeader(MemberId from, MemberId to, Message message) {
         long term = message.getTerm();
-        if (term <= 0 || SafetyChecker.isUnchecked(message) || !markSeen(from) || !markSeen(to)) {
+        if (SafetyChecker.isUnchecked(message) || !markSeen(from) || !markSeen(to)) {
             return;
         }
         if (current == null || term > current.term) {
@@ -142,11 +150,16 @@ final class ClusterView {
             return;
         }
         Leadership leader = leaders.computeIfAbsent(from, id -> new Leadership(id, term));
+        leader.lastSentNanos = clock.nanoTime();
         leader.commit = Math.max(leader.commit, message.getCommit());
-        commits += Math.max(0, leader.commit - highestCommit);
+        // The first commit index after a reset may include entries that have been counted.
+        commits += highestCommit == 0 ? 0 : Math.max(0, leader.commit - highestCommit);
         highestCommit = Math.max(highestCommit, leader.commit);
         List<Entry> readable = message.getType() == MessageType.MsgApp ? SafetyChecker.readableEntries(message) : List.of();
         leader.hasSentUnreadable |= readable.size() < message.getEntriesCount();
+        if (message.getType() == MessageType.MsgApp && readable.size() < message.getEntriesList().stream().filter(entry -> entry.getIndex() != 0).count()) {
+            misnumberedAppends++;
+        }
         for (Entry entry : readable) {
             if (entry.getTerm() == term) {
                 leader.firstIndex = leader.firstIndex == 0 ? entry.getIndex() : Math.min(leader.firstIndex, entry.getIndex());
@@ -161,7 +174,7 @@ final class ClusterView {
             return;
         }
         if (message.getReject() || message.getTerm() != leader.term) {
-            leader.rejecting.put(from, message.getTerm());
+            leader.rejecting.merge(from, message.getTerm(), Math::max);
             return;
         }
         if (message.getType() == MessageType.MsgAppResp) {
@@ -183,18 +196,17 @@ final class ClusterView {
                         leader.firstIndex,
                         leader.lastIndex,
                         leader.hasSentUnreadable,
+ Duration.ofNanos(clock.nanoTime() - leader.lastSentNanos),
                         Map.copyOf(leader.matched),
                         Set.copyOf(leader.following),
                         Map.copyOf(leader.rejecting)));
     }
 
-    /** Returns, in ID order, the members that sent or were sent a request or a response within the given time. */
-    synchronized List<MemberId> seenWithin(Duration time) {
-        long now = clock.nanoTime();
-        return lastSeenNanos.entrySet().stream()
-                .filter(member -> now - member.getValue() < time.toNanos())
-                .map(Map.Entry::getKey)
-                .toList();
+    /** Returns, in ID order, how long ago each member last sent or was sent a request or a response. */
+    synchronized Map<MemberId, Duration> lastSeen() {
+        Map<MemberId, Duration> ages = new TreeMap<>();
+        lastSeenNanos.forEach((member, nanos) -> ages.put(member, Duration.ofNanos(clock.nanoTime() - nanos)));
+        return ages;
     }
 
     /** Returns the latest campaign since {@link #forgetActivity} of each of these members that has had one. */
@@ -218,6 +230,11 @@ final class ClusterView {
     /** Returns the number of entries that leaders have announced as committed. */
     synchronized long commits() {
         return commits;
+    }
+
+    /** Returns the number of appends with an entry that has an index, but that the checker cannot read. */
+    synchronized long misnumberedAppends() {
+        return misnumberedAppends;
     }
 
     /** Forgets who has responded and campaigned, so that later queries show only what happens from now on. */

@@ -42,7 +42,7 @@ public final class Nemesis {
     private final RunClock clock;
     private final Path traceDirectory;
     private final ClusterView view;
-    private final Nodes nodes;
+    private final Nodes nodes = new Nodes();
     private final Findings findings = new Findings();
     private final Trace trace = new Trace();
     private final AtomicLong messagesAfterViolation = new AtomicLong();
@@ -70,7 +70,6 @@ public final class Nemesis {
         this.clock = clock;
         this.traceDirectory = traceDirectory.toAbsolutePath();
         this.view = new ClusterView(clock);
-        this.nodes = new Nodes(clock);
         safety.setListener(new CheckerEvents());
         faults.onFault((routed, action) -> {
             if (isRecording()) {
@@ -167,11 +166,7 @@ public final class Nemesis {
         steps = run.log();
         String summary = "passed: " + LogText.count(run.elections(), "election") + ", " + LogText.count(run.commits(), "commit")
                 + ", " + LogText.count(safety.report().orElseThrow().checked(), "message") + " checked"
-                + names.keySet().stream()
-                        .filter(member -> !roster.isRunning(member))
-                        .map(member -> ", " + roster.name(member) + " is not running")
-                        .sorted()
-                        .collect(Collectors.joining());
+                + roster.remarks().stream().map(", "::concat).collect(Collectors.joining());
         return new Verdict(Outcome.PASSED, report(summary), seed, steps, Optional.empty());
     }
 

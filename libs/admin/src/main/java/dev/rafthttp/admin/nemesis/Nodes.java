@@ -1,36 +1,29 @@
 package dev.rafthttp.admin.nemesis;
 
 import dev.rafthttp.MemberId;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
 /** Tracks whose node is running, and which stops the test has announced. Thread-safe. */
 final class Nodes {
-    private final RunClock clock;
     private final Map<MemberId, Node> nodes = new TreeMap<>();
 
     private static final class Node {
         boolean isRunning;
         boolean hasStarted;
-        long stoppedNanos;
+        long reconnects;
 
         /** Refers to the next stop while the node runs, and to the current one otherwise. */
         boolean isStopExpected;
     }
 
-    Nodes(RunClock clock) {
-        this.clock = clock;
-    }
-
     synchronized void setRunning(MemberId member, boolean isRunning) {
         Node node = node(member);
         if (isRunning && !node.isRunning) {
+            node.reconnects += node.hasStarted && !node.isStopExpected ? 1 : 0;
             node.hasStarted = true;
             node.isStopExpected = false;
-        } else if (!isRunning && node.isRunning) {
-            node.stoppedNanos = clock.nanoTime();
         }
         node.isRunning = isRunning;
     }
@@ -47,15 +40,19 @@ final class Nodes {
         return !isRunning(member) && node(member).isStopExpected;
     }
 
-    /** Returns the members whose node stopped without an announcement, at least the given time ago. */
-    synchronized List<MemberId> stoppedUnexpectedly(Duration ago) {
-        long now = clock.nanoTime();
+    /** Returns the members whose node stopped without an announcement. */
+    synchronized List<MemberId> stoppedUnexpectedly() {
         return nodes.keySet().stream()
                 .filter(member -> {
                     Node node = node(member);
-                    return node.hasStarted && !node.isRunning && !node.isStopExpected && now - node.stoppedNanos >= ago.toNanos();
+                    return node.hasStarted && !node.isRunning && !node.isStopExpected;
                 })
                 .toList();
+    }
+
+    /** Returns how often a node has returned from a stop that was not announced. */
+    synchronized long reconnects(MemberId member) {
+        return node(member).reconnects;
     }
 
     private Node node(MemberId member) {

@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
  * that one without any client. An instance serves one wait, and is confined to the run's thread.
  */
 final class Recovery {
+    static final String ENTRY_RULE = "each needs a Term, and an Index that continues the Index of its MsgApp";
+
     private final ClusterView view;
     private final Roster roster;
 
@@ -49,7 +51,7 @@ final class Recovery {
         // Ask for the older entries first. A leader may send nothing new to a follower that lacks them.
         return lagging(leader, followers, Math.min(index, leader.lastIndex()))
                 .or(() -> uncommitted(leader, index))
-                .or(() -> roster.disconnected().flatMap(member -> failure(roster.name(member) + " is not running")));
+                .or(() -> roster.disconnected().stream().findFirst().flatMap(member -> failure(roster.name(member) + " is not running")));
     }
 
     /** Returns what keeps the followers of an isolated leader from having elected another that has committed. */
@@ -85,16 +87,18 @@ final class Recovery {
     }
 
     private Optional<Obstacle> uncommitted(Leader leader, long index) {
-        if (leader.lastIndex() < index && leader.hasSentUnreadable()) {
-            return inconclusive("the checker cannot read the entries of " + roster.describe(leader)
-                    + "; each needs a Term, and an Index that continues the Index of its MsgApp");
+        if (leader.firstIndex() == 0 && leader.hasSentUnreadable()) {
+            return inconclusive("the checker cannot read the entries of " + roster.describe(leader) + "; " + ENTRY_RULE);
         }
         if (leader.commit() >= index && leader.lastIndex() >= index && !leader.following().isEmpty()) {
             return Optional.empty();
         }
+        if (roster.isTooLong(leader.silence())) {
+            return failure(roster.describe(leader) + " has sent nothing for " + leader.silence().toMillis() + " ms, and no other has been elected");
+        }
         if (leader.lastIndex() < index && !leader.following().isEmpty()) {
             return inconclusive(roster.describe(leader)
-                    + " has appended no new entry; either the test does not write to it, or it rejects writes");
+                    + " has appended no new entry" + (leader.hasSentUnreadable() ? " that the checker can read" : "") + "; either the test does not write to it, or it rejects writes");
         }
         Optional<MemberId> rejecting = leader.rejecting().keySet().stream().sorted().findFirst();
         if (rejecting.isPresent()) {

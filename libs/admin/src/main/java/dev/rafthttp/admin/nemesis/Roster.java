@@ -2,12 +2,16 @@ package dev.rafthttp.admin.nemesis;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.nemesis.ClusterView.Leader;
+import dev.rafthttp.internal.util.LogText;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -21,6 +25,9 @@ final class Roster {
     private final Membership membership;
     private final Map<MemberId, String> names;
     private final Duration maxAbsence;
+
+    /** When this run first saw each disconnected member. A node that is just starting gets the full time. */
+    private final Map<MemberId, Long> absentSinceNanos = new HashMap<>();
 
     /** What the nodes have told their transports about the membership. */
     record Membership(Function<MemberId, Set<MemberId>> peersOf, Predicate<MemberId> isVoter) {}
@@ -44,11 +51,11 @@ final class Roster {
 
     /**
      * Returns the other members of a leader's group, in ID order. A member has left the group once the leader's
-     * transport has removed it, or nobody exchanges messages with it any more.
+     * transport has removed it, or its node runs but neither campaigns nor is addressed any more.
      */
     List<MemberId> peersOf(Leader leader) {
         Set<MemberId> peers = membership.peersOf.apply(leader.id());
-        return view.seenWithin(maxAbsence).stream()
+        return view.lastSeen().entrySet().stream().filter(seen -> !isTooLong(seen.getValue()) || !isRunning(seen.getKey())).map(Map.Entry::getKey)
                 .filter(member -> peers.contains(member) || leader.following().contains(member))
                 .toList();
     }
@@ -66,18 +73,38 @@ final class Roster {
         return !nodes.isStoppedAsExpected(member);
     }
 
-    /** Returns a member whose node has stopped without an announcement, but may yet reconnect. */
-    Optional<MemberId> disconnected() {
-        return stoppedUnexpectedly(Duration.ZERO);
+    /** Returns whether a silence or an absence is longer than a busy machine explains. */
+    boolean isTooLong(Duration time) {
+        return time.compareTo(maxAbsence) >= 0;
     }
 
-    /** Returns a member whose node has stopped without an announcement, and has not reconnected in time. */
-    Optional<MemberId> crashed() {
-        return stoppedUnexpectedly(maxAbsence);
+    /** Returns the members whose node has stopped without an announcement, but may yet reconnect. */
+    List<MemberId> disconnected() {
+        return nodes.stoppedUnexpectedly().stream().filter(member -> !isRemoved(member)).toList();
     }
 
-    private Optional<MemberId> stoppedUnexpectedly(Duration ago) {
-        return nodes.stoppedUnexpectedly(ago).stream().filter(member -> !isRemoved(member)).findFirst();
+    /** Returns a disconnected member that has not reconnected in time. Must be called regularly. */
+    Optional<MemberId> crashed(long nowNanos) {
+        List<MemberId> absent = disconnected();
+        absentSinceNanos.keySet().retainAll(absent);
+        return absent.stream()
+                .filter(member -> isTooLong(Duration.ofNanos(nowNanos - absentSinceNanos.computeIfAbsent(member, any -> nowNanos))))
+                .findFirst();
+    }
+
+    /** Returns what the reader of a pass should know about individual members. */
+    List<String> remarks() {
+        List<String> remarks = new ArrayList<>();
+        for (MemberId member : new TreeSet<>(names.keySet())) {
+            if (!isRunning(member)) {
+                remarks.add(name(member) + " is not running");
+            } else if (view.leader().filter(leader -> !leader.id().equals(member) && !peersOf(leader).contains(member)).isPresent()) {
+                remarks.add(name(member) + " takes no part in the group");
+            } else if (nodes.reconnects(member) > 0) {
+                remarks.add(name(member) + " reconnected " + LogText.count(nodes.reconnects(member), "time"));
+            }
+        }
+        return remarks;
     }
 
     /** A node is supposed to stop when it has been removed. */

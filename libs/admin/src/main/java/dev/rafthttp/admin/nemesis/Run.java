@@ -96,8 +96,12 @@ final class Run {
         step = next;
         random = choices;
         hasMissedGoal = false;
+        long misnumberedBefore = view.misnumberedAppends();
         step.apply(this);
         recover("after step " + log.size());
+        if (view.misnumberedAppends() > misnumberedBefore) {
+            throw RunFailure.inconclusive("the checker cannot read some of the entries; " + Recovery.ENTRY_RULE);
+        }
         amend("; then " + roster.name(leader()) + " leads term " + initial().term());
     }
 
@@ -138,10 +142,12 @@ final class Run {
 
     /** Waits until there is no obstacle, and fails the run if one remains for the run's timeout. */
     private void require(String when, long startNanos, Supplier<Optional<Obstacle>> check) throws RunFailure {
+        long electedBefore = view.elections();
         Duration left = options.timeout().minusNanos(clock.nanoTime() - startNanos);
         Optional<Obstacle> obstacle = await(() -> check.get().isEmpty(), left) ? Optional.empty() : check.get();
         if (obstacle.isPresent()) {
-            String summary = "within " + options.timeout().toMillis() + " ms, " + when + ": " + obstacle.get().description();
+            long elected = view.elections() - electedBefore;
+            String summary = "within " + options.timeout().toMillis() + " ms, " + when + ": " + obstacle.get().description() + (elected > 1 ? "; " + elected + " leaders were elected meanwhile" : "");
             throw obstacle.get().isInconclusive()
                     ? RunFailure.inconclusive("no evidence of progress " + summary)
                     : new RunFailure(Outcome.NO_RECOVERY, "no recovery " + summary);
@@ -310,7 +316,7 @@ final class Run {
     }
 
     private void checkNodes() throws RunFailure {
-        Optional<MemberId> crashed = roster.crashed();
+        Optional<MemberId> crashed = roster.crashed(clock.nanoTime());
         if (crashed.isPresent()) {
             throw new RunFailure(
                     Outcome.NODE_STOPPED,

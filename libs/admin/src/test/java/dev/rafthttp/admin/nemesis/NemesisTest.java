@@ -88,6 +88,24 @@ class NemesisTest {
     }
 
     @Test
+    void shouldBeInconclusiveWhenOnlyFirstEntryOfEachAppendIsReadable() {
+        cluster.alteration = message -> {
+            message.getEntriesBuilderList().forEach(entry -> entry.setIndex(message.getIndex() + 1));
+            return message;
+        };
+
+        assertFails(run(LAGGING_FOLLOWER), Outcome.INCONCLUSIVE, "cannot read some of the entries");
+    }
+
+    @Test
+    void shouldNotBlameTestWhenAllMembersFallSilent() {
+        cluster.writesInTerm = term -> false;
+        cluster.after(200, () -> cluster.names.values().forEach(cluster::remove));
+
+        assertFails(run(ISOLATED_LEADER), Outcome.NO_RECOVERY, "leader a (term 1) has sent nothing for");
+    }
+
+    @Test
     void shouldFailWhenMajorityCannotElectLeader() {
         cluster.votesToWin = 3;
 
@@ -134,7 +152,7 @@ class NemesisTest {
             cluster.after(1_000, () -> cluster.setRunning("c", true));
         });
 
-        assertPasses(run(ISOLATED_LEADER));
+        assertThat(run(ISOLATED_LEADER).report()).startsWith("passed").contains("c reconnected 1 time");
     }
 
     @Test
@@ -253,6 +271,6 @@ class NemesisTest {
     private static void assertFails(Verdict verdict, Outcome outcome, String... texts) {
         assertThat(verdict.report()).contains(texts);
         assertThat(verdict.outcome()).isEqualTo(outcome);
-        assertThat(Path.of(verdict.trace().orElseThrow())).isNotEmptyFile();
+        assertThat(Path.of(verdict.trace().orElseThrow())).content().contains("\"message\"");
     }
 }
