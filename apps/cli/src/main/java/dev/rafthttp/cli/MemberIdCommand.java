@@ -5,7 +5,7 @@ import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.MemberOptions;
 import dev.rafthttp.cli.options.OptionException;
-import dev.rafthttp.cli.options.ServerIds;
+import dev.rafthttp.sidecar.ServerIds;
 import java.io.PrintStream;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;

@@ -4,6 +4,7 @@ import dev.rafthttp.admin.config.SidecarAddress;
 import dev.rafthttp.cli.tap.TapSource;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.sidecar.session.SessionApi;
+import dev.rafthttp.sidecar.session.SessionSocket;
 import java.io.IOException;
 import java.nio.channels.SocketChannel;
 import javax.net.ssl.SSLParameters;

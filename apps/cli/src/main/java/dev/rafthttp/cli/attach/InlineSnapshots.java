@@ -12,6 +12,7 @@ import dev.rafthttp.session.Result;
 import dev.rafthttp.session.SendSnapshot;
 import dev.rafthttp.session.SnapshotOffer;
 import dev.rafthttp.session.ToNode;
+import dev.rafthttp.sidecar.session.SessionSocket;
 import java.io.IOException;
 import java.util.function.Consumer;
 import java.util.function.Predicate;

@@ -20,6 +20,7 @@ import dev.rafthttp.session.RaftMessage;
 import dev.rafthttp.session.SnapshotOffer;
 import dev.rafthttp.session.ToNode;
 import dev.rafthttp.sidecar.session.Outgoing;
+import dev.rafthttp.sidecar.session.SessionSocket;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;

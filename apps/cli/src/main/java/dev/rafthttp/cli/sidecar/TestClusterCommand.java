@@ -8,7 +8,7 @@ import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.OptionException;
-import dev.rafthttp.cli.options.ServerIds;
+import dev.rafthttp.sidecar.ServerIds;
 import dev.rafthttp.sidecar.TestCluster;
 import java.io.PrintStream;
 import java.util.LinkedHashMap;

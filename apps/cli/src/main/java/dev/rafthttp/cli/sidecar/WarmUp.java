@@ -2,6 +2,7 @@ package dev.rafthttp.cli.sidecar;
 
 import dev.rafthttp.cli.options.Logs;
 import dev.rafthttp.internal.memory.CgroupLimit;
+import dev.rafthttp.sidecar.WarmUpExchange;
 import dev.rafthttp.tls.PeerTls;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,6 +1,5 @@
 package dev.rafthttp.system.contract;
 
-import dev.rafthttp.cli.attach.SessionSocket;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.session.FromNode;
 import dev.rafthttp.session.Goodbye;
@@ -12,6 +11,7 @@ import dev.rafthttp.session.Result;
 import dev.rafthttp.session.ToNode;
 import dev.rafthttp.session.Welcome;
 import dev.rafthttp.sidecar.session.SessionApi;
+import dev.rafthttp.sidecar.session.SessionSocket;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;

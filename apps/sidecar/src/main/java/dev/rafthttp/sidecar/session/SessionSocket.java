@@ -1,4 +1,4 @@
-package dev.rafthttp.cli.attach;
+package dev.rafthttp.sidecar.session;
 
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
@@ -35,7 +35,7 @@ public final class SessionSocket implements Closeable {
     }
 
     /** @param tls a TLS socket that is layered over the channel */
-    SessionSocket(SocketChannel channel, Socket tls) throws IOException {
+    public SessionSocket(SocketChannel channel, Socket tls) throws IOException {
         this(channel, tls.getInputStream(), tls.getOutputStream());
     }
 

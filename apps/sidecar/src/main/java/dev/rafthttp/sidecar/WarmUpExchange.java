@@ -1,4 +1,4 @@
-package dev.rafthttp.cli.sidecar;
+package dev.rafthttp.sidecar;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
@@ -8,7 +8,6 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.TransportSettings;
-import dev.rafthttp.cli.attach.SessionSocket;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -19,9 +18,8 @@ import dev.rafthttp.session.Membership;
 import dev.rafthttp.session.Ping;
 import dev.rafthttp.session.RaftMessage;
 import dev.rafthttp.session.ToNode;
-import dev.rafthttp.sidecar.Sidecar;
-import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.session.SessionApi;
+import dev.rafthttp.sidecar.session.SessionSocket;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.URI;
@@ -38,11 +36,11 @@ import java.util.Map;
 import org.eclipse.jetty.util.IO;
 
 /**
- * The {@link WarmUp} step in which two temporary sidecars exchange the messages of a join. They have none of the real
+ * Warms up the message path: two temporary sidecars exchange the messages of a join. They have none of the real
  * member's settings, credentials or instruments. Their APIs are Unix sockets in a private directory, and their peer
  * ports are on loopback. Confined to one thread.
  */
-final class WarmUpExchange implements AutoCloseable {
+public final class WarmUpExchange implements AutoCloseable {
     private static final URI ANY_PORT = URI.create("http://127.0.0.1:0");
     private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(500);
 
@@ -67,7 +65,7 @@ final class WarmUpExchange implements AutoCloseable {
     }
 
     /** @param parent the directory in which to create the temporary one */
-    static void run(Path parent) throws IOException {
+    public static void run(Path parent) throws IOException {
         try (WarmUpExchange exchange = new WarmUpExchange(parent)) {
             exchange.join();
         }

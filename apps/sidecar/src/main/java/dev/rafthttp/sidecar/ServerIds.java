@@ -1,4 +1,4 @@
-package dev.rafthttp.cli.options;
+package dev.rafthttp.sidecar;
 
 import dev.rafthttp.MemberId;
 import java.nio.ByteBuffer;
