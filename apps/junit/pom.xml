@@ -12,12 +12,20 @@
 
   <artifactId>rafthttp-junit</artifactId>
   <name>rafthttp JUnit</name>
-  <description>A JUnit extension that injects network faults between the members of a Raft cluster and checks Raft safety properties.</description>
+  <description>JUnit helpers that inject network faults between the members of a Raft cluster and check Raft safety properties.</description>
 
   <dependencies>
     <dependency>
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-relay</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-sidecar</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-sidecar-client</artifactId>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -16,7 +16,6 @@
   <description>A sidecar that provides the Raft transport to nodes in any language through an HTTP API.</description>
 
   <properties>
-    <maven.javadoc.skip>true</maven.javadoc.skip>
     <test.forks>2</test.forks>
   </properties>
 

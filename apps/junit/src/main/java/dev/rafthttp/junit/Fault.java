@@ -10,7 +10,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
- * A message fault for {@link RaftRelay} to inject, such as {@code drop(MsgHeartbeat).from("a").to("b")}. A fault
+ * A message fault for a {@link RaftNetwork} to inject, such as {@code drop(MsgHeartbeat).from("a").to("b")}. A fault
  * created without message types applies to all types. See docs/guides/testing-with-faults.md.
  *
  * <p>Instances are immutable: each method returns a new fault, or throws {@link IllegalArgumentException} if its

@@ -6,19 +6,16 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
+import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.LoopbackUrls;
 import dev.rafthttp.admin.config.TransportSettings;
-import dev.rafthttp.admin.faults.FaultRule;
-import dev.rafthttp.admin.nemesis.NemesisOptions;
-import dev.rafthttp.admin.nemesis.Verdict;
-import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.Relay;
 import dev.rafthttp.relay.RelayOptions;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
+import dev.rafthttp.safety.SafetyProperty;
 import dev.rafthttp.safety.SafetyReport;
 import dev.rafthttp.safety.SafetyViolation;
 import dev.rafthttp.transport.JettyRaftTransport;
@@ -28,15 +25,15 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.eclipse.jetty.util.IO;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -59,28 +56,18 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  *
  * <p>The methods that inject faults or wait for messages are thread-safe. Call all others from the test thread.
  */
-public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, AfterAllCallback {
-    /** The system property that sets the random seed. Use it to reproduce the faults of a failed test. */
-    public static final String SEED = "rafthttp.seed";
-
+public final class RaftRelay extends RaftNetwork implements BeforeAllCallback, AfterEachCallback, AfterAllCallback {
     private static final String TOKEN = "junit";
 
-    /** Timeout for all waits. A wait normally takes a few seconds, but can take much longer on a busy machine. */
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
-
     private final Map<String, MemberUrls> members = new LinkedHashMap<>();
-    private final RecentMessages messages = new RecentMessages();
     private final EtcdProcesses etcd = new EtcdProcesses();
-    private final long seed = Long.getLong(SEED, 1);
     private final Path stateDir;
     private final Relay relay;
-    private long violationsBefore;
+    private final Map<SafetyProperty, Long> violationsBefore = new EnumMap<>(SafetyProperty.class);
 
     private RaftRelay(List<String> names) {
+        super(names);
         List<URI> free = LoopbackUrls.free(3 * names.size() + 1);
-        if (names.isEmpty() || Set.copyOf(names).size() < names.size()) {
-            throw new IllegalArgumentException("invalid member list " + names + ": specify one or more unique names");
-        }
         for (int i = 0; i < names.size(); i++) {
             members.put(names.get(i), new MemberUrls(free.get(3 * i), free.get(3 * i + 1), free.get(3 * i + 2)));
         }
@@ -116,16 +103,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     }
 
     private MemberUrls urls(String member) {
-        MemberUrls urls = members.get(member);
-        if (urls == null) {
-            throw new IllegalArgumentException("unknown member " + member + "; known members: " + members.keySet());
-        }
-        return urls;
-    }
-
-    /** Returns the names of all members. */
-    public List<String> members() {
-        return List.copyOf(members.keySet());
+        return Objects.requireNonNull(members.get(known(member)));
     }
 
     /** Returns the member's advertised peer URL (etcd's {@code --initial-advertise-peer-urls}). */
@@ -144,16 +122,13 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     }
 
     /** Returns the member's ID, which is derived from its frontend URL. */
+    @Override
     public MemberId id(String member) {
         return ClusterIdentity.memberId(List.of(frontend(member)), TOKEN);
     }
 
-    /** Returns the IDs of all members, in the same order as {@link #members}. */
-    public List<MemberId> ids() {
-        return members.keySet().stream().map(this::id).toList();
-    }
-
     /** Returns the cluster ID, which is derived from the member IDs. */
+    @Override
     public ClusterId cluster() {
         return ClusterIdentity.clusterId(ids());
     }
@@ -196,116 +171,18 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
         return transport;
     }
 
-    /**
-     * Injects faults in addition to the active ones. If several faults match a message, the one that was added first
-     * applies.
-     *
-     * @throws IllegalArgumentException if a fault refers to an unknown member
-     */
-    public void make(Fault... faults) {
-        List<FaultRule> rules = Stream.of(faults).map(fault -> fault.toRule(this::id)).toList();
-        messages.clearTypes();
-        relay.instruments().faults().orElseThrow().add(seed, rules);
-    }
-
-    /** Drops all messages to and from a member. */
-    public void isolate(String member) {
-        make(Fault.drop().from(member), Fault.drop().to(member));
-    }
-
-    /** Clears all faults. Messages that are already delayed are still delivered. */
-    public void heal() {
-        messages.clearTypes();
-        relay.instruments().faults().orElseThrow().clear();
-    }
-
-    /**
-     * Runs the nemesis, which aims faults at the leader and its followers, and heals the network after each step. Write
-     * to the members meanwhile. {@link #SEED} determines the steps, but not their timing. All other faults are cleared.
-     *
-     * @param steps the number of steps, at least 1; ten include every kind
-     * @return a description of the steps
-     * @throws AssertionError on a safety violation, if the cluster does not recover from a step within a minute, or if the
-     *     run causes no election. The message has the evidence, the steps, the seed and the path of a trace
-     */
-    public String runNemesis(int steps) throws InterruptedException {
-        if (steps < 1) {
-            throw new IllegalArgumentException("steps must be at least 1, but is " + steps);
-        }
-        Map<MemberId, String> names = members.keySet().stream().collect(Collectors.toMap(this::id, name -> name));
-        Verdict verdict = relay.instruments().nemesis().orElseThrow().run(NemesisOptions.shuffled(seed, steps, TIMEOUT), names);
-        if (verdict.outcome() != Verdict.Outcome.PASSED) {
-            throw new AssertionError(verdict.report());
-        }
-        return verdict.report();
-    }
-
-    /**
-     * Returns the leader of the highest observed term, waiting for one if necessary.
-     *
-     * @throws AssertionError if no leader is observed within a minute
-     */
-    public String leader() {
-        return leader("a leader", any -> true);
-    }
-
-    /**
-     * Waits for a different member to become leader in a higher term, and returns its name.
-     *
-     * @throws AssertionError if no such leader is observed within a minute
-     */
-    public String leaderOtherThan(String member) {
-        long id = id(member).value();
-        return leader("a leader other than " + member, sender -> sender != id);
-    }
-
-    private String leader(String description, LongPredicate condition) {
-        long leader = awaitOrFail(
-                        description, () -> messages.awaitLeader(message -> condition.test(message.getFrom()), TIMEOUT))
-                .getFrom();
-        return members.keySet().stream()
-                .filter(name -> id(name).value() == leader)
-                .findAny()
-                .orElseThrow(() -> new AssertionError("leader " + new MemberId(leader) + " is not a member"));
-    }
-
-    /**
-     * Waits for a message of the given type that was sent after the last change to the faults.
-     *
-     * @return the most recent such message
-     * @throws AssertionError if no such message is observed within a minute
-     */
-    public Message awaitMessage(MessageType type) {
-        return awaitOrFail("a " + type, () -> messages.awaitType(type, TIMEOUT));
-    }
-
-    private interface MessageWait {
-        Optional<Message> await() throws InterruptedException;
-    }
-
-    private static Message awaitOrFail(String description, MessageWait waiting) {
-        try {
-            return waiting.await()
-                    .orElseThrow(() -> new AssertionError(
-                            "timed out after " + TIMEOUT.toSeconds() + " s waiting for " + description));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new AssertionError("interrupted while waiting for " + description, e);
-        }
-    }
-
-    /** Returns the results of the safety checks so far. */
-    public SafetyReport safety() {
-        return relay.safety().orElseThrow();
+    @Override
+    Instruments instruments() {
+        return relay.instruments();
     }
 
     @Override
     public void beforeAll(ExtensionContext context) {
-        relay.instruments().nemesis().orElseThrow().startTrace();
+        nemesis().startTrace();
         relay.start();
     }
 
-    /** Clears all faults, and fails the test if it violated a safety property. */
+    /** Clears all faults, and fails the test if it violated a safety property that is not ignored. */
     @Override
     public void afterEach(ExtensionContext context) {
         heal();
@@ -313,14 +190,22 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
         if (safety.isInconclusive()) {
             context.publishReportEntry("rafthttp.safety", "not checked: cannot interpret the members' messages");
         }
-        long newViolations = safety.count() - violationsBefore;
-        violationsBefore = safety.count();
+        Set<SafetyProperty> ignored = nemesis().ignored();
+        long newViolations = 0;
+        for (SafetyProperty property : SafetyProperty.values()) {
+            long count = instruments().safety().count(property);
+            if (!ignored.contains(property)) {
+                newViolations += count - violationsBefore.getOrDefault(property, 0L);
+            }
+            violationsBefore.put(property, count);
+        }
         String diagnostics = "Reproduce the faults with -D" + SEED + "=" + seed + ". Recent messages:\n" + messages;
         context.getExecutionException()
                 .ifPresent(failure -> failure.addSuppressed(new MessagesBeforeFailure(diagnostics)));
         if (newViolations > 0) {
             throw new AssertionError("Raft safety violations (" + newViolations + "):\n"
                     + safety.violations().stream()
+                            .filter(violation -> !ignored.contains(violation.property()))
                             .map(SafetyViolation::toString)
                             .collect(Collectors.joining("\n"))
                     + "\n" + diagnostics);

@@ -1,4 +1,4 @@
-/** A JUnit extension that injects network faults into a Raft cluster and checks its safety properties. */
+/** JUnit helpers that inject network faults into a Raft cluster and check its safety properties. */
 @NullMarked
 package dev.rafthttp.junit;
 

@@ -18,8 +18,10 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.faults.FaultAction;
 import dev.rafthttp.admin.faults.FaultRule;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.safety.SafetyProperty;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.Stubs;
 import java.time.Duration;
@@ -51,7 +53,7 @@ class RaftRelayTest {
     /** Each test uses a new term, so that messages from earlier tests can be ignored. */
     private static long term;
 
-    private record Node(BlockingQueue<Message> received) implements RaftCallback {
+    record Node(BlockingQueue<Message> received) implements RaftCallback {
         @Override
         public CompletionStage<Void> process(Envelope envelope) {
             received.add(envelope.message());
@@ -204,6 +206,30 @@ class RaftRelayTest {
     }
 
     @Test
+    @ExpectedErrors("single-vote violated")
+    void shouldPassWhenViolatedPropertyIsIgnored() {
+        RaftRelay relay = RaftRelay.between("a", "b");
+        relay.beforeAll(context(null));
+        try {
+            relay.ignoreProperty(SafetyProperty.SINGLE_VOTE);
+            for (MessageType type : List.of(MsgVote, MsgVoteResp)) {
+                Message vote = Message.newBuilder()
+                        .setType(type)
+                        .setFrom(1)
+                        .setTo(2)
+                        .setTerm(1)
+                        .build();
+                relay.instruments().safety().observe(RoutedMessage.of(vote));
+            }
+
+            assertThat(relay.safety().count()).isOne();
+            relay.afterEach(context(null));
+        } finally {
+            relay.afterAll(context(null));
+        }
+    }
+
+    @Test
     void shouldReportLeaderAndRecentMessages() throws InterruptedException {
         term++;
         try (PeriodicSender heartbeats = new PeriodicSender()) {
@@ -240,11 +266,29 @@ class RaftRelayTest {
 
     @Test
     void shouldConvertFaultToRule() {
-        Fault fault = Fault.delay(Duration.ofSeconds(2), MessageType.MsgApp).from("a").to("b").withProbability(0.5).atMost(3);
+        Fault fault = Fault.delay(Duration.ofSeconds(2), MessageType.MsgApp)
+                .from("a")
+                .to("b")
+                .withProbability(0.5)
+                .atMost(3);
 
         assertThat(fault.toRule(RELAY::id))
-                .extracting(FaultRule::action, FaultRule::types, FaultRule::delay, FaultRule::from, FaultRule::to, FaultRule::probability, FaultRule::limit)
-                .containsExactly(FaultAction.DELAY, Set.of("MsgApp"), Duration.ofSeconds(2), Optional.of(RELAY.id("a")), Optional.of(RELAY.id("b")), 0.5, 3L);
+                .extracting(
+                        FaultRule::action,
+                        FaultRule::types,
+                        FaultRule::delay,
+                        FaultRule::from,
+                        FaultRule::to,
+                        FaultRule::probability,
+                        FaultRule::limit)
+                .containsExactly(
+                        FaultAction.DELAY,
+                        Set.of("MsgApp"),
+                        Duration.ofSeconds(2),
+                        Optional.of(RELAY.id("a")),
+                        Optional.of(RELAY.id("b")),
+                        0.5,
+                        3L);
         assertThatThrownBy(() -> fault.withProbability(2)).hasMessage("invalid probability 2.0: must be from 0 to 1");
     }
 }

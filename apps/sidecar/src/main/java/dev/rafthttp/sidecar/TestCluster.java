@@ -25,6 +25,7 @@ import dev.rafthttp.admin.nemesis.Nemesis;
 import dev.rafthttp.admin.nemesis.Verdict;
 import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import io.prometheus.metrics.model.registry.Collector;
 import java.io.IOException;
@@ -38,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
@@ -65,8 +67,8 @@ public final class TestCluster implements AutoCloseable {
     private final Description description;
     private final Map<MemberId, String> names;
     private final Runnable onStop;
-    private final Instruments instruments = Instruments.of(EXPERIMENT, Optional.empty());
-    private final Nemesis nemesis = instruments.nemesis().orElseThrow();
+    private final Instruments instruments;
+    private final Nemesis nemesis;
     private final AdminApi api;
     private final Path directory;
 
@@ -77,8 +79,9 @@ public final class TestCluster implements AutoCloseable {
      * What a test needs to use the cluster.
      *
      * @param url the HTTP API and dashboard of the whole cluster
+     * @param directory the temporary directory, which remains only if the process is killed
      */
-    public record Description(ClusterId cluster, URI url, List<Member> members) {}
+    public record Description(ClusterId cluster, URI url, List<Member> members, String directory) {}
 
     /** A member, whose node connects to {@code sessionUrl}. */
     public record Member(String name, MemberId id, URI peerUrl, URI sessionUrl) {}
@@ -99,12 +102,28 @@ public final class TestCluster implements AutoCloseable {
      * @throws CannotRunException if no temporary directory can be created
      */
     public TestCluster(ClusterId cluster, Map<MemberId, String> names, Runnable onStop) {
+        this(cluster, names, onStop, any -> {});
+    }
+
+    /** @param observer called for every message; must not block */
+    public TestCluster(ClusterId cluster, Map<MemberId, String> names, Runnable onStop, Consumer<Message> observer) {
+        instruments = Instruments.of(EXPERIMENT, Optional.empty(), routed -> observer.accept(routed.message()));
+        nemesis = instruments.nemesis().orElseThrow();
         this.names = Map.copyOf(names);
         this.onStop = onStop;
         Iterator<URI> free = LoopbackUrls.free(2 * names.size() + 1).iterator();
         List<Member> members = new ArrayList<>();
         names.forEach((id, name) -> members.add(new Member(name, id, free.next(), free.next())));
-        description = new Description(cluster, free.next(), List.copyOf(members));
+        try {
+            directory = Files.createTempDirectory("rafthttp-test-cluster-");
+        } catch (IOException e) {
+            throw new CannotRunException("cannot create a temporary directory: " + Failures.brief(e), e);
+        }
+        description = new Description(
+                cluster,
+                free.next(),
+                List.copyOf(members),
+                directory.toAbsolutePath().toString());
         api = new AdminApi(
                 ApiSettings.plain(description.url),
                 instruments,
@@ -112,11 +131,6 @@ public final class TestCluster implements AutoCloseable {
                 ServerVersion.DEFAULT,
                 new StopHandler(),
                 ServiceThreads.named("api"));
-        try {
-            directory = Files.createTempDirectory("rafthttp-test-cluster-");
-        } catch (IOException e) {
-            throw new CannotRunException("cannot create a temporary directory: " + Failures.brief(e), e);
-        }
     }
 
     /**

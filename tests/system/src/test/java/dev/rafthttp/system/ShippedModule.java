@@ -25,7 +25,7 @@ enum ShippedModule {
     ADMIN("libs/admin", SERVER, METRICS, ZSTD, SAFETY),
     SIDECAR("apps/sidecar", ADMIN, SESSION_PROTOCOL),
     RELAY("apps/relay", ADMIN),
-    JUNIT("apps/junit", RELAY),
+    JUNIT("apps/junit", RELAY, SIDECAR, SIDECAR_CLIENT),
     CLI("apps/cli", SIDECAR, RELAY),
     KVSTORE("examples/microraft", MICRORAFT);
 

@@ -104,6 +104,12 @@ public final class SafetyWatch {
         events.add("safety-violation", violation);
     }
 
+    /** Returns the number of violations of a property, including those before a reset. */
+    public long count(SafetyProperty property) {
+        LongAdder count = counts.get(property);
+        return count == null ? 0 : count.sum();
+    }
+
     /** Returns the current report, or empty if safety checking is disabled. */
     public Optional<SafetyReport> report() {
         return checker.map(SafetyChecker::report);

@@ -1,0 +1,136 @@
+package dev.rafthttp.junit;
+
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.admin.api.Instruments;
+import dev.rafthttp.sidecar.ServerIds;
+import dev.rafthttp.sidecar.TestCluster;
+import dev.rafthttp.sidecar.WarmUpExchange;
+import dev.rafthttp.sidecarclient.SidecarClient;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The sidecars of a test cluster, in the test's JVM and on free loopback ports. Each sidecar starts with the others as
+ * its peers. Closing the cluster fails the test if it violated a Raft safety property:
+ *
+ * <pre>{@code
+ * try (RaftCluster cluster = RaftCluster.start("a", "b", "c")) {
+ *     // Start a node for each member with cluster.clientBuilder(member, callback), and keep writing.
+ *     cluster.runNemesis(10);
+ * }
+ * }</pre>
+ *
+ * <p>Close it on the thread that started it. The other methods are thread-safe.
+ */
+public final class RaftCluster extends RaftNetwork implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RaftCluster.class);
+
+    /** Guarded by the class. */
+    private static boolean isWarm;
+
+    private final TestCluster sidecars;
+    private boolean isClosed;
+
+    private RaftCluster(List<String> members) {
+        super(members);
+        Map<MemberId, String> namesById = new LinkedHashMap<>();
+        members.forEach(name -> namesById.put(ServerIds.memberId(name), name));
+        sidecars = new TestCluster(new ClusterId(1), namesById, () -> {}, messages::add);
+    }
+
+    /** Starts a sidecar for each name, and returns when all are ready. A hexadecimal name is also the member's ID. */
+    public static RaftCluster start(String... members) {
+        warmUp();
+        RaftCluster cluster = new RaftCluster(List.of(members));
+        try {
+            cluster.sidecars.start();
+        } catch (RuntimeException | Error e) {
+            cluster.sidecars.close();
+            throw e;
+        }
+        return cluster;
+    }
+
+    /** In a cold JVM, the first round trip can take many election timeouts. */
+    private static synchronized void warmUp() {
+        if (!isWarm) {
+            try {
+                WarmUpExchange.run(Path.of(System.getProperty("java.io.tmpdir")));
+                isWarm = true;
+            } catch (IOException | RuntimeException e) {
+                LOG.warn("warm-up failed; the first message may be slow", e);
+            }
+        }
+    }
+
+    private TestCluster.Member member(String name) {
+        return sidecars.description().members().get(members().indexOf(known(name)));
+    }
+
+    @Override
+    public MemberId id(String member) {
+        return member(member).id();
+    }
+
+    @Override
+    public ClusterId cluster() {
+        return sidecars.description().cluster();
+    }
+
+    /** Returns the URL of the dashboard and HTTP API of the whole cluster. */
+    public URI url() {
+        return sidecars.description().url();
+    }
+
+    /** Returns the URL at which the other members reach a member. */
+    public URI peerUrl(String member) {
+        return member(member).peerUrl();
+    }
+
+    /** Returns the URL at which a member's node connects to its sidecar. */
+    public URI sessionUrl(String member) {
+        return member(member).sessionUrl();
+    }
+
+    /**
+     * Returns a builder for the client of a member's node. The caller must start and close the client.
+     *
+     * @param node receives the incoming messages
+     */
+    public SidecarClient.Builder clientBuilder(String member, RaftCallback node) {
+        return SidecarClient.builder(sessionUrl(member), id(member), cluster(), node);
+    }
+
+    @Override
+    Instruments instruments() {
+        return sidecars.instruments();
+    }
+
+    /**
+     * Stops the sidecars. Does nothing if they have been stopped.
+     *
+     * @throws AssertionError on a safety violation that the nemesis has not reported
+     */
+    @Override
+    public void close() {
+        if (!isClosed) {
+            isClosed = true;
+            try (sidecars) {
+                requirePass(sidecars.finish());
+            }
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "test cluster of " + members();
+    }
+}

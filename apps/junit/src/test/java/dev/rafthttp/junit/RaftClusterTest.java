@@ -1,0 +1,100 @@
+package dev.rafthttp.junit;
+
+import static dev.rafthttp.raftpb.MessageType.MsgVote;
+import static dev.rafthttp.raftpb.MessageType.MsgVoteResp;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.safety.SafetyProperty;
+import dev.rafthttp.sidecarclient.SidecarClient;
+import dev.rafthttp.testkit.ExpectedErrors;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests the cluster with clients that send scripted messages instead of running Raft. */
+class RaftClusterTest {
+    private final RaftCluster cluster = RaftCluster.start("a", "db2");
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    @Test
+    @ExpectedErrors("single-vote violated")
+    void shouldFailOnCloseWhenMemberVotesTwice() {
+        voteTwice();
+
+        assertThatThrownBy(cluster::close)
+                .hasMessageContaining("member a voted twice in term 1")
+                .satisfies(RaftClusterTest::deleteEvidence);
+    }
+
+    @Test
+    @ExpectedErrors("single-vote violated")
+    void shouldPassWhenViolatedPropertyIsIgnored() {
+        cluster.ignoreProperty(SafetyProperty.SINGLE_VOTE);
+        voteTwice();
+
+        assertThat(cluster.safety().count()).isOne();
+        cluster.close();
+    }
+
+    @Test
+    void shouldFailRunWhenNoNodeIsRunning() {
+        cluster.setTimeout(Duration.ofMillis(1));
+
+        assertThatThrownBy(() -> cluster.runNemesis("split-vote"))
+                .hasMessageStartingWith("inconclusive")
+                .satisfies(RaftClusterTest::deleteEvidence);
+    }
+
+    @Test
+    void shouldRejectNameWhenMisspelled() {
+        assertThatThrownBy(() -> cluster.isolate("db0")).hasMessageContaining("unknown member db0");
+        assertThatThrownBy(() -> cluster.expectStop("db0")).hasMessageContaining("unknown member db0");
+        assertThatThrownBy(() -> cluster.runNemesis("split")).hasMessageContaining("unknown step split");
+    }
+
+    private void voteTwice() {
+        BlockingQueue<Message> received = new LinkedBlockingQueue<>();
+        RaftCallback node = new RaftRelayTest.Node(received);
+        try (SidecarClient sender = cluster.clientBuilder("a", node).build();
+                SidecarClient receiver = cluster.clientBuilder("db2", node).build()) {
+            sender.start();
+            receiver.start();
+            for (MessageType type : List.of(MsgVote, MsgVoteResp)) {
+                Message vote = Message.newBuilder()
+                        .setType(type)
+                        .setFrom(0xa)
+                        .setTo(0xdb2)
+                        .setTerm(1)
+                        .build();
+                await().atMost(Duration.ofMinutes(1)).until(() -> {
+                    sender.send(vote);
+                    return received.contains(vote);
+                });
+                assertThat(cluster.awaitMessage(type)).isEqualTo(vote);
+            }
+        }
+    }
+
+    private static void deleteEvidence(Throwable failure) {
+        assertThat(Pattern.compile("(?m)^(?:trace|diagram): (.*)")
+                        .matcher(failure.toString())
+                        .results())
+                .hasSize(2)
+                .allSatisfy(path -> Files.delete(Path.of(path.group(1))));
+    }
+}
