@@ -1,17 +1,11 @@
 // Package sidecartest runs the sidecars of a test cluster, injects faults, and checks Raft's safety.
 //
-// It needs the rafthttp executable, on the PATH or named by the environment variable RAFTHTTP.
+// It needs the rafthttp executable, on the PATH or named by the environment variable RAFTHTTP. That process prints
+// to standard error, so that the seed, the steps and the path of the trace survive a panic in a node.
 package sidecartest
 
 import (
-	"bytes"
-	"cmp"
-	"encoding/json"
 	"fmt"
-	"io"
-	"net/http"
-	"os"
-	"os/exec"
 	"strconv"
 	"testing"
 	"time"
@@ -28,7 +22,8 @@ type Cluster struct {
 	// Members are in the order of the names.
 	Members []Member
 
-	t testing.TB
+	t       testing.TB
+	process *process
 }
 
 // A Member is what a node needs to join the cluster.
@@ -45,7 +40,11 @@ type Rule map[string]any
 
 // Nemesis configures [Cluster.RunNemesis]. The zero value runs ten steps from a random seed.
 type Nemesis struct {
+	// Steps is the number of steps, which the seed chooses.
 	Steps int
+
+	// StepNames lists the steps to run instead, such as "isolated-leader".
+	StepNames []string
 
 	// Seed determines the steps, but not their timing.
 	Seed int64
@@ -58,31 +57,17 @@ type Nemesis struct {
 // hashicorpraft. When the test ends, the sidecars stop, and a safety violation fails it.
 func Start(t testing.TB, names ...string) *Cluster {
 	t.Helper()
-	executable, err := exec.LookPath(cmp.Or(os.Getenv("RAFTHTTP"), "rafthttp"))
+	started, err := startProcess(names)
 	if err != nil {
-		t.Fatalf("cannot find the rafthttp executable (%v); add it to the PATH, or set RAFTHTTP to its path. "+
-			"In a checkout of rafthttp, that is bin/rafthttp, which needs JDK 17 and Maven", err)
+		t.Fatal(err)
 	}
-	options := []string{"test-cluster", fmt.Sprint("--parent=", os.Getpid()), "--log-level=error", "--"}
-	process := exec.Command(executable, append(options, names...)...)
-	process.Stderr = os.Stderr
-	output, err := process.StdoutPipe()
-	if err = cmp.Or(err, process.Start()); err != nil {
-		t.Fatalf("cannot run %s: %v", executable, err)
-	}
-	var started struct {
-		Cluster, URL string
-		Members      []struct{ Name, ID, PeerURL, SessionURL string }
-	}
-	if err := json.NewDecoder(output).Decode(&started); err != nil {
-		process.Process.Kill()
-		t.Fatalf("rafthttp test-cluster did not start (%v); see its error output", cmp.Or(process.Wait(), err))
-	}
-	c := &Cluster{URL: started.URL, t: t}
+	c := &Cluster{URL: started.URL, t: t, process: started}
 	t.Cleanup(func() {
 		t.Helper()
-		defer process.Wait()
-		defer process.Process.Signal(os.Interrupt)
+		if started.hasFailed.Load() {
+			return
+		}
+		defer func() { c.must(started.stop()) }()
 		c.check(c.request("DELETE", "/v1/cluster", nil))
 	})
 	for _, m := range started.Members {
@@ -114,12 +99,33 @@ func (c *Cluster) Heal() {
 	c.SetRules()
 }
 
+// ExpectStop announces that the test will stop the member's node once. Any other stop fails [Cluster.RunNemesis]. It
+// fails the test as t.Error does, so another goroutine may call it during a run.
+func (c *Cluster) ExpectStop(name string) {
+	c.t.Helper()
+	if _, err := c.process.request("POST", "/v1/nemesis/expected-stops", map[string]any{"member": name}); err != nil {
+		c.t.Errorf("rafthttp test-cluster: %v", err)
+	}
+}
+
+// IgnoreProperty turns off a safety property, such as "single-vote", so that a known bug does not hide others.
+func (c *Cluster) IgnoreProperty(name string) {
+	c.t.Helper()
+	c.request("POST", "/v1/nemesis/ignored-properties", map[string]any{"property": name})
+}
+
 // RunNemesis aims faults at the leader and its followers, and logs a report. Write to every member meanwhile. It fails
-// the test on a safety violation, if the cluster does not recover from a step, or if the run is inconclusive.
+// the test on a safety violation, an unexpected stop, if the cluster does not recover from a step, or if the run is
+// inconclusive.
 func (c *Cluster) RunNemesis(n Nemesis) {
 	c.t.Helper()
 	options := map[string]any{}
-	if n.Steps != 0 {
+	switch {
+	case n.Steps != 0 && n.StepNames != nil:
+		c.t.Fatal("cannot run the nemesis with both Steps and StepNames")
+	case n.StepNames != nil:
+		options["steps"] = n.StepNames
+	case n.Steps != 0:
 		options["steps"] = n.Steps
 	}
 	if n.Seed != 0 {
@@ -133,8 +139,6 @@ func (c *Cluster) RunNemesis(n Nemesis) {
 	c.t.Log(result.Report)
 }
 
-type response struct{ Outcome, Report, Error string }
-
 func (c *Cluster) check(verdict response) {
 	c.t.Helper()
 	if verdict.Outcome != "passed" {
@@ -142,25 +146,10 @@ func (c *Cluster) check(verdict response) {
 	}
 }
 
-func (c *Cluster) request(method, path string, body any) (result response) {
+func (c *Cluster) request(method, path string, body any) response {
 	c.t.Helper()
-	var content io.Reader
-	if body != nil {
-		encoded, err := json.Marshal(body)
-		c.must(err)
-		content = bytes.NewReader(encoded)
-	}
-	request, err := http.NewRequest(method, c.URL+path, content)
+	result, err := c.process.request(method, path, body)
 	c.must(err)
-	request.Header.Set("Content-Type", "application/json")
-	request.Close = true
-	received, err := http.DefaultClient.Do(request)
-	c.must(err)
-	defer received.Body.Close()
-	c.must(json.NewDecoder(received.Body).Decode(&result))
-	if received.StatusCode != http.StatusOK {
-		c.t.Fatal(result.Error)
-	}
 	return result
 }
 

@@ -3,11 +3,18 @@
 package sidecartest
 
 import (
+	"bufio"
 	"context"
+	"errors"
 	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -119,10 +126,114 @@ func TestRunWithoutNodesFails(t *testing.T) {
 }
 
 func TestInvalidRuleFails(t *testing.T) {
-	expectFailure(t, "nobody", func(t testing.TB) { Start(t, "a").Isolate("nobody") })
+	expectFailure(t, "db0", func(t testing.TB) { Start(t, "a").Isolate("db0") })
 }
 
 func TestMissingExecutableFails(t *testing.T) {
 	t.Setenv("RAFTHTTP", "missing")
 	expectFailure(t, "set RAFTHTTP to its path", func(t testing.TB) { Start(t, "a") })
+}
+
+func TestPassesExpectationsToNemesis(t *testing.T) {
+	t.Setenv("JAVA_OPTS", "-Djava.io.tmpdir="+t.TempDir())
+	expectFailure(t, "ignored: single-vote", func(t testing.TB) {
+		cluster := Start(t, "a", "b")
+		cluster.ExpectStop("a")
+		cluster.IgnoreProperty("single-vote")
+		cluster.RunNemesis(Nemesis{StepNames: []string{"split-vote"}, Timeout: time.Millisecond})
+	})
+}
+
+func TestUnknownStepFails(t *testing.T) {
+	expectFailure(t, "no-step", func(t testing.TB) { Start(t, "a").RunNemesis(Nemesis{StepNames: []string{"no-step"}}) })
+}
+
+// wrap runs shell commands before the executable.
+func wrap(t *testing.T, commands string) {
+	path := filepath.Join(t.TempDir(), "rafthttp")
+	script := fmt.Sprintf("#!/bin/sh\n%s\nexec '%s' \"$@\"\n", commands, os.Getenv("RAFTHTTP"))
+	if err := os.WriteFile(path, []byte(script), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("RAFTHTTP", path)
+}
+
+func shorten(t *testing.T, timeout *time.Duration) {
+	original := *timeout
+	*timeout = 100 * time.Millisecond
+	t.Cleanup(func() { *timeout = original })
+}
+
+func TestStartsDespiteJVMOutputAndVariables(t *testing.T) {
+	wrap(t, `printf '{warning}\nno newline'`)
+	t.Setenv("RAFTHTTP_CONFIG_FILE", "missing")
+	Start(t, "a").Heal()
+}
+
+func TestExitDuringStartFails(t *testing.T) {
+	wrap(t, "exit 7")
+	expectFailure(t, "exit status 7", func(t testing.TB) { Start(t, "a") })
+}
+
+func TestHungStartFails(t *testing.T) {
+	wrap(t, "exec sleep 600")
+	shorten(t, &startTimeout)
+	expectFailure(t, "did not start within", func(t testing.TB) { Start(t, "a") })
+}
+
+func TestHungProcessLeavesNothing(t *testing.T) {
+	shorten(t, &pollInterval)
+	shorten(t, &responseTimeout)
+	var cluster *Cluster
+	expectFailure(t, "did not respond", func(t testing.TB) {
+		cluster = Start(t, "a")
+		cluster.must(cluster.process.command.Process.Signal(syscall.SIGSTOP))
+		cluster.RunNemesis(Nemesis{})
+	})
+	if _, err := os.Stat(cluster.process.Directory); cluster.process.Directory == "" || err == nil {
+		t.Fatalf("directory %q was not deleted", cluster.process.Directory)
+	}
+}
+
+// The test runs itself as a child, which panics during a run when its standard input is closed.
+func TestEvidenceSurvivesPanic(t *testing.T) {
+	if os.Getenv("SIDECARTEST_CHILD") != "" {
+		cluster := Start(t, "a", "b")
+		a, _ := connect(t, cluster.Members[0])
+		_, b := connect(t, cluster.Members[1])
+		deliver(a, b, 0xb, 1)
+		go func() {
+			io.Copy(io.Discard, os.Stdin)
+			panic("bug in a node")
+		}()
+		cluster.RunNemesis(Nemesis{Seed: 42})
+		return
+	}
+	child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
+	child.Env = append(os.Environ(), "SIDECARTEST_CHILD=1", "JAVA_OPTS=-Djava.io.tmpdir="+t.TempDir())
+	input, inputErr := child.StdinPipe()
+	output, outputErr := child.StderrPipe()
+	if err := errors.Join(inputErr, outputErr, child.Start()); err != nil {
+		t.Fatal(err)
+	}
+	defer child.Wait()
+
+	// The output ends when the cluster's process has exited too.
+	var printed, trace string
+	for lines := bufio.NewScanner(output); lines.Scan(); {
+		printed += lines.Text() + "\n"
+		if _, path, found := strings.Cut(lines.Text(), "its trace will be "); found {
+			trace = path
+			input.Close()
+		}
+	}
+
+	for _, text := range []string{"nemesis: seed 42", "bug in a node", "steps with seed 42"} {
+		if !strings.Contains(printed, text) {
+			t.Errorf("the output lacks %q:\n%s", text, printed)
+		}
+	}
+	if content, err := os.ReadFile(trace); !strings.Contains(string(content), "MsgVoteResp") {
+		t.Errorf("the trace lacks the vote: %q, %v", content, err)
+	}
 }

@@ -1,7 +1,7 @@
 //! Runs the sidecars of a test cluster, injects faults, and checks Raft's safety.
 //!
 //! This needs the `rafthttp` executable, on the `PATH` or named by the environment variable `RAFTHTTP`. Every failure
-//! is a panic, which fails the test.
+//! is a panic, which fails the test. The process prints to standard error, which `cargo test` does not capture.
 //!
 //! ```no_run
 //! # use rafthttp_sidecar::testing::{Cluster, Nemesis};
@@ -15,22 +15,23 @@
 //! # }
 //! ```
 
-use std::io::{self, BufRead, BufReader, Read, Write};
-use std::net::TcpStream;
-use std::process::{self, Child, Command, Stdio};
+mod process;
+
+use std::sync::Arc;
 use std::time::Duration;
-use std::{env, thread};
+use std::{io, thread};
 
 use serde_json::Value;
 pub use serde_json::json;
 
+use self::process::Process;
 use crate::Config;
 
 /// The sidecars of all members, in one process that exits with this one. Dropping it stops them, and panics on a safety
 /// violation.
 #[derive(Debug)]
 pub struct Cluster {
-    process: Child,
+    process: Arc<Process>,
     url: String,
     members: Vec<Member>,
 }
@@ -51,18 +52,20 @@ pub struct Member {
 
 /// Configures [`Cluster::run_nemesis`].
 #[derive(Clone, Copy, Debug)]
-pub struct Nemesis {
+pub struct Nemesis<'a> {
     /// The number of steps. The default is 10.
     pub steps: u32,
+    /// The steps to run, such as `&["isolated-leader"]`. Unless it is empty, it overrides `steps`.
+    pub step_names: &'a [&'a str],
     /// Determines the steps, but not their timing. The default is a random seed.
     pub seed: Option<i64>,
     /// The time within which the cluster must recover from each step. The default is one minute.
     pub timeout: Duration,
 }
 
-impl Default for Nemesis {
-    fn default() -> Nemesis {
-        Nemesis { steps: 10, seed: None, timeout: Duration::from_secs(60) }
+impl Default for Nemesis<'_> {
+    fn default() -> Self {
+        Nemesis { steps: 10, step_names: &[], seed: None, timeout: Duration::from_secs(60) }
     }
 }
 
@@ -70,23 +73,8 @@ impl Cluster {
     /// Starts a sidecar for each name, and blocks until all are ready. A hexadecimal name is also the member's ID, and
     /// any other is mapped like a string node ID of openraft.
     pub fn start(names: impl IntoIterator<Item = impl AsRef<str>>) -> Cluster {
-        let executable = env::var_os("RAFTHTTP").filter(|path| !path.is_empty()).unwrap_or("rafthttp".into());
-        let mut command = Command::new(&executable);
-        command.args(["test-cluster", &format!("--parent={}", process::id()), "--log-level=error", "--"]);
-        command.args(names.into_iter().map(|name| name.as_ref().to_owned()));
-        let mut process = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn().unwrap_or_else(|error| {
-            panic!(
-                "cannot run {executable:?} ({error}); add rafthttp to the PATH, or set RAFTHTTP to its path. \
-                 In a checkout of rafthttp, that is bin/rafthttp, which needs JDK 17 and Maven"
-            )
-        });
-        let line = process.stdout.take().and_then(|output| BufReader::new(output).lines().next()?.ok());
-        let Some(started) = line.and_then(|line| line.parse::<Value>().ok()) else {
-            panic!(
-                "rafthttp test-cluster did not start ({:?}); see its error output",
-                process.kill().and(process.wait())
-            )
-        };
+        let process = Arc::new(expect(Process::start(names)));
+        let started = &process.description;
         let id = |value: &Value| u64::from_str_radix(&text(value), 16).expect("IDs are hexadecimal");
         let members = started["members"].as_array().into_iter().flatten().map(|member| Member {
             name: text(&member["name"]),
@@ -94,7 +82,7 @@ impl Cluster {
             peer_url: text(&member["peerUrl"]),
             config: Config::new(text(&member["sessionUrl"]), id(&member["id"]), id(&started["cluster"])),
         });
-        Cluster { process, url: text(&started["url"]), members: members.collect() }
+        Cluster { url: text(&started["url"]), members: members.collect(), process }
     }
 
     /// Returns the URL of the dashboard and HTTP API of the whole cluster.
@@ -110,7 +98,7 @@ impl Cluster {
     /// Replaces the fault rules, such as `[json!({"action": "drop", "from": "a"})]`. Blocks until they apply.
     #[track_caller]
     pub fn set_rules(&self, rules: impl IntoIterator<Item = Value>) {
-        expect(request(&self.url, "PUT /v1/faults", &json!({"rules": Vec::from_iter(rules)}).to_string()));
+        expect(self.process.request("PUT /v1/faults", &json!({"rules": Vec::from_iter(rules)}).to_string()));
     }
 
     /// Replaces the fault rules with ones that drop all messages from and to the named members.
@@ -127,24 +115,39 @@ impl Cluster {
         self.set_rules([]);
     }
 
+    /// Announces that the test will stop the member's node once. Any other stop fails [`Cluster::run_nemesis`].
+    #[track_caller]
+    pub fn expect_stop(&self, name: &str) {
+        expect(self.process.request("POST /v1/nemesis/expected-stops", &json!({"member": name}).to_string()));
+    }
+
+    /// Turns off a safety property, such as `"single-vote"`, so that a known bug does not hide others.
+    #[track_caller]
+    pub fn ignore_property(&self, name: &str) {
+        expect(self.process.request("POST /v1/nemesis/ignored-properties", &json!({"property": name}).to_string()));
+    }
+
     /// Aims faults at the leader and its followers, and returns a report. Write to every member meanwhile. Panics on a
-    /// safety violation, if the cluster does not recover from a step, or if the run is inconclusive.
-    pub async fn run_nemesis(&self, nemesis: Nemesis) -> String {
+    /// safety violation, an unexpected stop, if the cluster does not recover from a step, or if the run is
+    /// inconclusive.
+    pub async fn run_nemesis(&self, nemesis: Nemesis<'_>) -> String {
         let mut options = json!({"steps": nemesis.steps, "timeout": format!("{}ms", nemesis.timeout.as_millis())});
+        if !nemesis.step_names.is_empty() {
+            options["steps"] = nemesis.step_names.into();
+        }
         if let Some(seed) = nemesis.seed {
             options["seed"] = seed.into();
         }
-        let url = self.url.clone();
-        let run = tokio::task::spawn_blocking(move || request(&url, "POST /v1/nemesis", &options.to_string()));
+        let process = self.process.clone();
+        let run = tokio::task::spawn_blocking(move || process.request("POST /v1/nemesis", &options.to_string()));
         check(&expect(run.await.unwrap_or_else(|error| Err(error.into()))))
     }
 }
 
 impl Drop for Cluster {
     fn drop(&mut self) {
-        let verdict = request(&self.url, "DELETE /v1/cluster", "");
-        // The process exits by itself once it has responded, and deletes its files.
-        let stopped = if verdict.is_ok() { Ok(()) } else { self.process.kill() }.and(self.process.wait());
+        let verdict = self.process.request("DELETE /v1/cluster", "");
+        let stopped = self.process.stop();
         match verdict {
             // A second panic would abort all tests, but a violation may explain the first.
             Ok(verdict) if thread::panicking() && verdict["outcome"] != "passed" => {
@@ -167,24 +170,9 @@ fn check(verdict: &Value) -> String {
 }
 
 #[track_caller]
-fn expect(response: io::Result<Value>) -> Value {
+fn expect<T>(response: io::Result<T>) -> T {
     match response {
         Ok(document) => document,
         Err(error) => panic!("rafthttp test-cluster: {error}"),
-    }
-}
-
-/// Uses HTTP/1.0, whose response ends with the connection.
-fn request(url: &str, method_and_path: &str, body: &str) -> io::Result<Value> {
-    let host = url.trim_start_matches("http://");
-    let (mut stream, mut response) = (TcpStream::connect(host)?, String::new());
-    let headers = format!("Host: {host}\r\nContent-Type: application/json\r\nContent-Length: {}", body.len());
-    stream.write_all(format!("{method_and_path} HTTP/1.0\r\n{headers}\r\n\r\n{body}").as_bytes())?;
-    stream.read_to_string(&mut response)?;
-    let document: Value = response.split_once("\r\n\r\n").ok_or(io::ErrorKind::UnexpectedEof)?.1.parse()?;
-    if response.split(' ').nth(1) == Some("200") {
-        Ok(document)
-    } else {
-        Err(io::Error::other(text(&document["error"])))
     }
 }

@@ -1,5 +1,7 @@
 //! The test cluster. RAFTHTTP is the path of the `rafthttp` executable.
 
+use std::env;
+use std::process::Command;
 use std::time::Duration;
 
 use rafthttp_sidecar::testing::{Cluster, Nemesis};
@@ -61,7 +63,46 @@ async fn fails_run_without_nodes() {
 
 #[test]
 #[ignore = "run by RustClientIT"]
-#[should_panic(expected = "nobody")]
+#[should_panic(expected = "db0")]
 fn fails_invalid_rule() {
-    Cluster::start(["a"]).isolate(["nobody"]);
+    Cluster::start(["a"]).isolate(["db0"]);
+}
+
+#[tokio::test]
+#[ignore = "run by RustClientIT"]
+#[should_panic(expected = "no-step")]
+async fn fails_unknown_step() {
+    Cluster::start(["a"]).run_nemesis(Nemesis { step_names: &["no-step"], ..Nemesis::default() }).await;
+}
+
+#[tokio::test]
+#[ignore = "run by RustClientIT"]
+#[should_panic(expected = "ignored: single-vote")]
+async fn passes_expectations_to_nemesis() {
+    let cluster = Cluster::start(["a", "b"]);
+    cluster.expect_stop("a");
+    cluster.ignore_property("single-vote");
+    let timeout = Duration::from_millis(1);
+    cluster.run_nemesis(Nemesis { step_names: &["split-vote"], timeout, ..Nemesis::default() }).await;
+}
+
+/// Runs a test in a process of its own, because the environment is global. Returns its output.
+fn run_test_with(variables: &[(&str, &str)]) -> String {
+    let mut test = Command::new(env::current_exe().unwrap());
+    test.args(["--ignored", "--exact", "testing::fails_invalid_rule"]).envs(variables.iter().copied());
+    let output = test.output().unwrap();
+    String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+}
+
+#[test]
+#[ignore = "run by RustClientIT"]
+fn starts_despite_jvm_output_and_variables() {
+    let output = run_test_with(&[("JAVA_OPTS", "-verbose:gc"), ("RAFTHTTP_CONFIG_FILE", "missing")]);
+    assert!(output.contains("1 passed") && output.contains("[gc"), "{output}");
+}
+
+#[test]
+fn shows_output_when_process_does_not_start() {
+    let output = run_test_with(&[("RAFTHTTP", "echo")]);
+    assert!(output.contains("did not start") && output.contains("--log-level=error"), "{output}");
 }
