@@ -57,10 +57,11 @@ def run(bug: str, seed: int) -> tuple[str, int] | None:
                        "PYTHONPATH": str(ROOT / "clients/python/src"), "JAVA_OPTS": f"-Djava.io.tmpdir={directory}"}
         test = subprocess.run([sys.executable, "-m", "unittest"], cwd=copy, env=environment, capture_output=True, text=True)
     finding = re.search(r"^AssertionError: ([a-z-]+(?= violated)|no recovery)", test.stderr, re.MULTILINE)
-    finding = finding or re.search(r": a (node crashed)$", test.stderr, re.MULTILINE)
-    if test.returncode != 0 and not finding:
+    finding = finding or re.search(r"^a (node crashed) with ", test.stderr, re.MULTILINE)
+    # An inconclusive run fails the test, but has not found the bug.
+    if test.returncode != 0 and not finding and "AssertionError: inconclusive" not in test.stderr:
         raise RuntimeError(f"the test of {bug} with seed {seed} failed for another reason:\n{test.stderr}")
-    result = finding and (finding[1], len(re.findall(r"^  \d+\. ", test.stderr, re.MULTILINE)))
+    result = finding and (finding[1], len(re.findall(r"^nemesis: \d+\. ", test.stderr, re.MULTILINE)))
     print(f"{bug}, seed {seed}: {result or 'not found'}", file=sys.stderr)
     return result
 
