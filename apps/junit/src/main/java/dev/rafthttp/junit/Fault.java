@@ -89,6 +89,8 @@ public final class Fault {
 
     @Override
     public String toString() {
-        return rule.action().label() + " " + (rule.types().isEmpty() ? "messages" : new TreeSet<>(rule.types())) + sender.map(" from "::concat).orElse("") + receiver.map(" to "::concat).orElse("");
+        return rule.action().label() + " " + (rule.types().isEmpty() ? "messages" : new TreeSet<>(rule.types()))
+                + sender.map(" from "::concat).orElse("")
+                + receiver.map(" to "::concat).orElse("");
     }
 }

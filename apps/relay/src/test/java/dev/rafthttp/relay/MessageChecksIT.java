@@ -50,7 +50,10 @@ class MessageChecksIT {
     @BeforeEach
     void openStream() {
         relay.start();
-        relay.instruments().faults().orElseThrow().add(0, List.of(FaultRule.of(FaultAction.DELAY).withDelay(Duration.ofMillis(1), Duration.ZERO)));
+        relay.instruments()
+                .faults()
+                .orElseThrow()
+                .add(0, List.of(FaultRule.of(FaultAction.DELAY).withDelay(Duration.ofMillis(1), Duration.ZERO)));
         reader = RawConnection.to(frontendOfB)
                 .send("GET /raft/stream/message/a HTTP/1.1\nHost: b\nX-Server-From: a\nX-Raft-To: b\n"
                         + Relays.CLUSTER_HEADERS + "\n");

@@ -132,7 +132,14 @@ public final class Sidecar implements Service {
                         node().attachment().reportLoss(message.to(), message.group(), reason, error);
                     });
             Incoming incoming = new Incoming(member, own, internals, peers);
-            Attachment attachment = new Attachment(internals, peers, outgoing, incoming, sessionThreads, clock, isAttached -> instruments.nemesis().ifPresent(nemesis -> nemesis.setRunning(member, isAttached)));
+            Attachment attachment = new Attachment(
+                    internals,
+                    peers,
+                    outgoing,
+                    incoming,
+                    sessionThreads,
+                    clock,
+                    isAttached -> instruments.nemesis().ifPresent(nemesis -> nemesis.setRunning(member, isAttached)));
             node = new NodeCallback.Node(
                     peers, attachment, new OutgoingSnapshots(internals, outgoing, snapshots, progress, sessionThreads));
         } catch (RuntimeException e) {

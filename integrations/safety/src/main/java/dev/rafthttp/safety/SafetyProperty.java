@@ -27,7 +27,8 @@ public enum SafetyProperty {
     public static SafetyProperty ofLabel(String label) {
         List<String> labels = Stream.of(values()).map(SafetyProperty::label).toList();
         if (!labels.contains(label)) {
-            throw new IllegalArgumentException("unknown property " + label + " (supported: " + String.join(", ", labels) + ")");
+            throw new IllegalArgumentException(
+                    "unknown property " + label + " (supported: " + String.join(", ", labels) + ")");
         }
         return values()[labels.indexOf(label)];
     }

@@ -329,7 +329,8 @@ class SafetyCheckerTest {
         saw(vote(A, B, 7).setIndex(5).setLogTerm(7));
 
         assertViolation(
-                SafetyProperty.CURRENT_TERM, "member a campaigned for term 7, although its log already has an entry from term 7");
+                SafetyProperty.CURRENT_TERM,
+                "member a campaigned for term 7, although its log already has an entry from term 7");
     }
 
     @Test
@@ -337,8 +338,9 @@ class SafetyCheckerTest {
         saw(append(A, B, 6, 1, 1, entry(2, 7, "x")));
 
         assertViolation(
-                SafetyProperty.CURRENT_TERM, "member a sent an entry from term 7 as the leader of term 6; it may have kept replicating"
- + " after it was deposed, or lost its term");
+                SafetyProperty.CURRENT_TERM,
+                "member a sent an entry from term 7 as the leader of term 6; it may have kept replicating"
+                        + " after it was deposed, or lost its term");
     }
 
     @Test

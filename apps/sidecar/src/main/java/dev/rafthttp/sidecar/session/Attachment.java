@@ -67,7 +67,8 @@ public final class Attachment {
             Outgoing outgoing,
             Incoming incoming,
             SessionThreads threads,
-            LongSupplier clock, Consumer<Boolean> onChange) {
+            LongSupplier clock,
+            Consumer<Boolean> onChange) {
         this.transport = transport;
         this.peers = peers;
         this.outgoing = outgoing;

@@ -123,8 +123,11 @@ public final class AdminApi implements AutoCloseable {
     private MemberId member(String text) {
         return subject.named(text).orElseGet(() -> {
             MemberId id = MemberId.parse(text);
-            if (instruments.nemesis().isPresent() && !subject.names().containsKey(id) && !instruments.raft().isMember(id)) {
-                throw new IllegalArgumentException("the members are " + String.join(", ", new TreeSet<>(subject.names().values())));
+            if (instruments.nemesis().isPresent()
+                    && !subject.names().containsKey(id)
+                    && !instruments.raft().isMember(id)) {
+                throw new IllegalArgumentException("the members are "
+                        + String.join(", ", new TreeSet<>(subject.names().values())));
             }
             return id;
         });
@@ -193,7 +196,8 @@ public final class AdminApi implements AutoCloseable {
                 case EventsApi.PATH -> events.handle(request, response, callback);
                 case Tap.PATH -> instruments.tap().handle(request, response, callback);
                 case FaultsApi.PATH -> faults.handle(request, response, callback);
-                case NemesisApi.PATH, NemesisApi.STOPS_PATH, NemesisApi.IGNORED_PATH -> nemesis.handle(request, response, callback);
+                case NemesisApi.PATH, NemesisApi.STOPS_PATH, NemesisApi.IGNORED_PATH ->
+                    nemesis.handle(request, response, callback);
                 case SafetyWatch.PATH -> instruments.safety().handle(request, response, callback);
                 case MetricsApi.PATH -> metrics.handle(request, response, callback);
                 case "/version" -> Json.get(request, response, callback, versions);

@@ -64,15 +64,38 @@ public record FaultRule(
     /** Returns a rule for every message of the given types, or of any type if there are none. */
     public static FaultRule of(FaultAction action, MessageType... types) {
         Set<String> names = Stream.of(types).map(MessageType::name).collect(Collectors.toUnmodifiableSet());
-        return new FaultRule(Optional.empty(), Optional.empty(), Optional.empty(), names, Optional.empty(), 1, action, DEFAULT_DELAY, Duration.ZERO, DEFAULT_BYTES_PER_SECOND, Long.MAX_VALUE);
+        return new FaultRule(
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                names,
+                Optional.empty(),
+                1,
+                action,
+                DEFAULT_DELAY,
+                Duration.ZERO,
+                DEFAULT_BYTES_PER_SECOND,
+                Long.MAX_VALUE);
     }
 
     public FaultRule from(MemberId sender) {
-        return new FaultRule(Optional.of(sender), to, group, types, lane, probability, action, delay, jitter, bytesPerSecond, limit);
+        return new FaultRule(
+                Optional.of(sender), to, group, types, lane, probability, action, delay, jitter, bytesPerSecond, limit);
     }
 
     public FaultRule to(MemberId receiver) {
-        return new FaultRule(from, Optional.of(receiver), group, types, lane, probability, action, delay, jitter, bytesPerSecond, limit);
+        return new FaultRule(
+                from,
+                Optional.of(receiver),
+                group,
+                types,
+                lane,
+                probability,
+                action,
+                delay,
+                jitter,
+                bytesPerSecond,
+                limit);
     }
 
     public FaultRule withProbability(double value) {
@@ -80,7 +103,8 @@ public record FaultRule(
     }
 
     public FaultRule withDelay(Duration fixed, Duration maxJitter) {
-        return new FaultRule(from, to, group, types, lane, probability, action, fixed, maxJitter, bytesPerSecond, limit);
+        return new FaultRule(
+                from, to, group, types, lane, probability, action, fixed, maxJitter, bytesPerSecond, limit);
     }
 
     public FaultRule withBytesPerSecond(long rate) {
@@ -88,7 +112,8 @@ public record FaultRule(
     }
 
     public FaultRule withLimit(long messages) {
-        return new FaultRule(from, to, group, types, lane, probability, action, delay, jitter, bytesPerSecond, messages);
+        return new FaultRule(
+                from, to, group, types, lane, probability, action, delay, jitter, bytesPerSecond, messages);
     }
 
     boolean matches(RoutedMessage message, String type, Lane inboundLane) {

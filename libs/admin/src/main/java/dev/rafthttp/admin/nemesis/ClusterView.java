@@ -155,14 +155,20 @@ final class ClusterView {
         // The first commit index after a reset may include entries that have been counted.
         commits += highestCommit == 0 ? 0 : Math.max(0, leader.commit - highestCommit);
         highestCommit = Math.max(highestCommit, leader.commit);
-        List<Entry> readable = message.getType() == MessageType.MsgApp ? SafetyChecker.readableEntries(message) : List.of();
+        List<Entry> readable =
+                message.getType() == MessageType.MsgApp ? SafetyChecker.readableEntries(message) : List.of();
         leader.hasSentUnreadable |= readable.size() < message.getEntriesCount();
-        if (message.getType() == MessageType.MsgApp && readable.size() < message.getEntriesList().stream().filter(entry -> entry.getIndex() != 0).count()) {
+        if (message.getType() == MessageType.MsgApp
+                && readable.size()
+                        < message.getEntriesList().stream()
+                                .filter(entry -> entry.getIndex() != 0)
+                                .count()) {
             misnumberedAppends++;
         }
         for (Entry entry : readable) {
             if (entry.getTerm() == term) {
-                leader.firstIndex = leader.firstIndex == 0 ? entry.getIndex() : Math.min(leader.firstIndex, entry.getIndex());
+                leader.firstIndex =
+                        leader.firstIndex == 0 ? entry.getIndex() : Math.min(leader.firstIndex, entry.getIndex());
                 leader.lastIndex = Math.max(leader.lastIndex, entry.getIndex());
             }
         }
@@ -196,7 +202,7 @@ final class ClusterView {
                         leader.firstIndex,
                         leader.lastIndex,
                         leader.hasSentUnreadable,
- Duration.ofNanos(clock.nanoTime() - leader.lastSentNanos),
+                        Duration.ofNanos(clock.nanoTime() - leader.lastSentNanos),
                         Map.copyOf(leader.matched),
                         Set.copyOf(leader.following),
                         Map.copyOf(leader.rejecting)));

@@ -36,7 +36,9 @@ final class Findings {
 
     /** Returns the earliest violation, which usually causes the later ones. */
     synchronized Optional<SafetyViolation> first() {
-        return firstByProperty.values().stream().filter(each -> !ignored.contains(each.property())).findFirst();
+        return firstByProperty.values().stream()
+                .filter(each -> !ignored.contains(each.property()))
+                .findFirst();
     }
 
     /** Returns false if the violation has been reported before. */

@@ -60,10 +60,20 @@ public final class Nemesis {
 
     /** @param safety must be enabled */
     public Nemesis(FaultInjector faults, SafetyWatch safety, RaftObserver raft) {
-        this(faults, safety, new Roster.Membership(raft::peersOf, raft::isVoter), RunClock.SYSTEM, Path.of(System.getProperty("java.io.tmpdir")));
+        this(
+                faults,
+                safety,
+                new Roster.Membership(raft::peersOf, raft::isVoter),
+                RunClock.SYSTEM,
+                Path.of(System.getProperty("java.io.tmpdir")));
     }
 
-    Nemesis(FaultInjector faults, SafetyWatch safety, Roster.Membership membership, RunClock clock, Path traceDirectory) {
+    Nemesis(
+            FaultInjector faults,
+            SafetyWatch safety,
+            Roster.Membership membership,
+            RunClock clock,
+            Path traceDirectory) {
         this.faults = faults;
         this.safety = safety;
         this.membership = membership;
@@ -164,9 +174,10 @@ public final class Nemesis {
             return failed(failure, supervisor.violation, names, file);
         }
         steps = run.log();
-        String summary = "passed: " + LogText.count(run.elections(), "election") + ", " + LogText.count(run.commits(), "commit")
-                + ", " + LogText.count(safety.report().orElseThrow().checked(), "message") + " checked"
-                + roster.remarks().stream().map(", "::concat).collect(Collectors.joining());
+        String summary =
+                "passed: " + LogText.count(run.elections(), "election") + ", " + LogText.count(run.commits(), "commit")
+                        + ", " + LogText.count(safety.report().orElseThrow().checked(), "message") + " checked"
+                        + roster.remarks().stream().map(", "::concat).collect(Collectors.joining());
         return new Verdict(Outcome.PASSED, report(summary), seed, steps, Optional.empty());
     }
 
@@ -181,7 +192,8 @@ public final class Nemesis {
             Optional<SafetyViolation> unreported = findings.first().filter(findings::markReported);
             return unreported
                     .map(violation -> failed(failureOf(violation, names), unreported, names, newTraceFile()))
-                    .orElseGet(() -> new Verdict(Outcome.PASSED, "no new violation", Optional.empty(), List.of(), Optional.empty()));
+                    .orElseGet(() -> new Verdict(
+                            Outcome.PASSED, "no new violation", Optional.empty(), List.of(), Optional.empty()));
         } finally {
             isFinishing = false;
             running.unlock();
@@ -193,20 +205,32 @@ public final class Nemesis {
     }
 
     private Path newTraceFile() {
-        return traceDirectory.resolve("rafthttp-trace-" + Long.toHexString(UUID.randomUUID().getLeastSignificantBits()) + ".jsonl");
+        return traceDirectory.resolve(
+                "rafthttp-trace-" + Long.toHexString(UUID.randomUUID().getLeastSignificantBits()) + ".jsonl");
     }
 
     private static RunFailure failureOf(SafetyViolation violation, Map<MemberId, String> names) {
         return new RunFailure(Outcome.VIOLATION, new MemberNames(names).describe(violation));
     }
 
-    private Verdict failed(RunFailure failure, Optional<SafetyViolation> violation, Map<MemberId, String> names, Path file) {
+    private Verdict failed(
+            RunFailure failure, Optional<SafetyViolation> violation, Map<MemberId, String> names, Path file) {
         String report = report(String.valueOf(failure.getMessage()));
         try {
             Path diagram = trace.write(file, names, report, violation);
-            return new Verdict(failure.outcome(), report + "\ntrace: " + file + "\ndiagram: " + diagram, seed, steps, Optional.of(file.toString()));
+            return new Verdict(
+                    failure.outcome(),
+                    report + "\ntrace: " + file + "\ndiagram: " + diagram,
+                    seed,
+                    steps,
+                    Optional.of(file.toString()));
         } catch (IOException e) {
-            return new Verdict(failure.outcome(), report + "\ncannot write the trace: " + Failures.brief(e), seed, steps, Optional.empty());
+            return new Verdict(
+                    failure.outcome(),
+                    report + "\ncannot write the trace: " + Failures.brief(e),
+                    seed,
+                    steps,
+                    Optional.empty());
         }
     }
 

@@ -39,7 +39,8 @@ public final class NemesisApi {
      * @param nemesis empty if this process cannot run one
      * @param members resolves member names and IDs, or throws {@link IllegalArgumentException}
      */
-    public NemesisApi(Optional<Nemesis> nemesis, Supplier<Map<MemberId, String>> names, Function<String, MemberId> members) {
+    public NemesisApi(
+            Optional<Nemesis> nemesis, Supplier<Map<MemberId, String>> names, Function<String, MemberId> members) {
         this.nemesis = nemesis;
         this.names = names;
         this.members = members;
@@ -57,13 +58,20 @@ public final class NemesisApi {
         }
         switch (Request.getPathInContext(request)) {
             case STOPS_PATH -> accept(request, response, callback, "member", members, nemesis.get()::expectStop);
-            case IGNORED_PATH -> accept(request, response, callback, "property", SafetyProperty::ofLabel, nemesis.get()::ignore);
+            case IGNORED_PATH ->
+                accept(request, response, callback, "property", SafetyProperty::ofLabel, nemesis.get()::ignore);
             default -> start(request, response, callback);
         }
     }
 
     /** Passes the only field of the request body to an action, and responds with that body. */
-    private static <T> void accept(Request request, Response response, Callback callback, String field, Function<String, T> parser, Consumer<T> action) {
+    private static <T> void accept(
+            Request request,
+            Response response,
+            Callback callback,
+            String field,
+            Function<String, T> parser,
+            Consumer<T> action) {
         JsonBody.read(request, response, callback, "a JSON object with the field \"" + field + "\"", body -> {
             JsonFields fields = new JsonFields(body).only(field);
             Optional<T> value = fields.required(field, "the name of a " + field, parser);

@@ -73,14 +73,20 @@ public record NemesisOptions(long seed, List<Step> steps, Duration timeout) {
         JsonFields fields = new JsonFields(json).only("seed", "steps", "timeout");
         long seed = fields.optional("seed", "an integer", Long::valueOf)
                 .orElseGet(() -> ThreadLocalRandom.current().nextLong(1, 1_000_000));
-        Duration timeout = fields.optional("timeout", "a positive duration of at most 1h, such as 30s", checked(Durations::parse, NemesisOptions::isValid))
+        Duration timeout = fields.optional(
+                        "timeout",
+                        "a positive duration of at most 1h, such as 30s",
+                        checked(Durations::parse, NemesisOptions::isValid))
                 .orElse(DEFAULT_TIMEOUT);
         if (json.get("steps") instanceof JsonArray) {
             List<Step> steps = fields.oneOrList("steps", "the name of a step", Step::ofLabel);
             fields.validate();
             return new NemesisOptions(seed, steps, timeout);
         }
-        int count = fields.optional("steps", "an integer from 1 to " + MAX_STEPS + ", or a list of names", checked(Integer::valueOf, steps -> steps >= 1 && steps <= MAX_STEPS))
+        int count = fields.optional(
+                        "steps",
+                        "an integer from 1 to " + MAX_STEPS + ", or a list of names",
+                        checked(Integer::valueOf, steps -> steps >= 1 && steps <= MAX_STEPS))
                 .orElse(DEFAULT_STEPS);
         fields.validate();
         return shuffled(seed, count, timeout);

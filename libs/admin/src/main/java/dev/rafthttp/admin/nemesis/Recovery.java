@@ -51,12 +51,15 @@ final class Recovery {
         // Ask for the older entries first. A leader may send nothing new to a follower that lacks them.
         return lagging(leader, followers, Math.min(index, leader.lastIndex()))
                 .or(() -> uncommitted(leader, index))
-                .or(() -> roster.disconnected().stream().findFirst().flatMap(member -> failure(roster.name(member) + " is not running")));
+                .or(() -> roster.disconnected().stream()
+                        .findFirst()
+                        .flatMap(member -> failure(roster.name(member) + " is not running")));
     }
 
     /** Returns what keeps the followers of an isolated leader from having elected another that has committed. */
     Optional<Obstacle> obstacleToFailover(Leader isolated) {
-        Leader leader = view.leader().filter(each -> !each.id().equals(isolated.id())).orElse(null);
+        Leader leader =
+                view.leader().filter(each -> !each.id().equals(isolated.id())).orElse(null);
         if (leader == null) {
             return failure("the majority has elected no leader");
         }
@@ -65,7 +68,8 @@ final class Recovery {
 
     private Optional<Obstacle> lagging(Leader leader, List<MemberId> followers, long index) {
         return followers.stream()
-                .filter(member -> !leader.following().contains(member) || leader.matched().getOrDefault(member, 0L) < index)
+                .filter(member ->
+                        !leader.following().contains(member) || leader.matched().getOrDefault(member, 0L) < index)
                 .findFirst()
                 .flatMap(member -> failure(roster.name(member) + " " + explain(leader, member, index)));
     }
@@ -83,31 +87,39 @@ final class Recovery {
         if (!leader.following().contains(follower)) {
             return "does not follow " + roster.describe(leader);
         }
-        return "has acknowledged entry " + leader.matched().getOrDefault(follower, 0L) + ", but not entry " + index + " of " + roster.describe(leader);
+        return "has acknowledged entry " + leader.matched().getOrDefault(follower, 0L) + ", but not entry " + index
+                + " of " + roster.describe(leader);
     }
 
     private Optional<Obstacle> uncommitted(Leader leader, long index) {
         if (leader.firstIndex() == 0 && leader.hasSentUnreadable()) {
-            return inconclusive("the checker cannot read the entries of " + roster.describe(leader) + "; " + ENTRY_RULE);
+            return inconclusive(
+                    "the checker cannot read the entries of " + roster.describe(leader) + "; " + ENTRY_RULE);
         }
-        if (leader.commit() >= index && leader.lastIndex() >= index && !leader.following().isEmpty()) {
+        if (leader.commit() >= index
+                && leader.lastIndex() >= index
+                && !leader.following().isEmpty()) {
             return Optional.empty();
         }
         if (roster.isTooLong(leader.silence())) {
-            return failure(roster.describe(leader) + " has sent nothing for " + leader.silence().toMillis() + " ms, and no other has been elected");
+            return failure(roster.describe(leader) + " has sent nothing for "
+                    + leader.silence().toMillis() + " ms, and no other has been elected");
         }
         if (leader.lastIndex() < index && !leader.following().isEmpty()) {
-            return inconclusive(roster.describe(leader)
-                    + " has appended no new entry" + (leader.hasSentUnreadable() ? " that the checker can read" : "") + "; either the test does not write to it, or it rejects writes");
+            return inconclusive(roster.describe(leader) + " has appended no new entry"
+                    + (leader.hasSentUnreadable() ? " that the checker can read" : "")
+                    + "; either the test does not write to it, or it rejects writes");
         }
-        Optional<MemberId> rejecting = leader.rejecting().keySet().stream().sorted().findFirst();
+        Optional<MemberId> rejecting =
+                leader.rejecting().keySet().stream().sorted().findFirst();
         if (rejecting.isPresent()) {
             return failure(roster.name(rejecting.get()) + " " + explain(leader, rejecting.get(), index));
         }
         if (leader.following().isEmpty()) {
             return failure("no member responds to " + roster.describe(leader));
         }
-        return failure(roster.describe(leader) + " has committed entry " + leader.commit() + ", but not entry " + index);
+        return failure(
+                roster.describe(leader) + " has committed entry " + leader.commit() + ", but not entry " + index);
     }
 
     private static Optional<Obstacle> failure(String description) {

@@ -55,7 +55,9 @@ final class Roster {
      */
     List<MemberId> peersOf(Leader leader) {
         Set<MemberId> peers = membership.peersOf.apply(leader.id());
-        return view.lastSeen().entrySet().stream().filter(seen -> !isTooLong(seen.getValue()) || !isRunning(seen.getKey())).map(Map.Entry::getKey)
+        return view.lastSeen().entrySet().stream()
+                .filter(seen -> !isTooLong(seen.getValue()) || !isRunning(seen.getKey()))
+                .map(Map.Entry::getKey)
                 .filter(member -> peers.contains(member) || leader.following().contains(member))
                 .toList();
     }
@@ -80,7 +82,9 @@ final class Roster {
 
     /** Returns the members whose node has stopped without an announcement, but may yet reconnect. */
     List<MemberId> disconnected() {
-        return nodes.stoppedUnexpectedly().stream().filter(member -> !isRemoved(member)).toList();
+        return nodes.stoppedUnexpectedly().stream()
+                .filter(member -> !isRemoved(member))
+                .toList();
     }
 
     /** Returns a disconnected member that has not reconnected in time. Must be called regularly. */
@@ -88,7 +92,8 @@ final class Roster {
         List<MemberId> absent = disconnected();
         absentSinceNanos.keySet().retainAll(absent);
         return absent.stream()
-                .filter(member -> isTooLong(Duration.ofNanos(nowNanos - absentSinceNanos.computeIfAbsent(member, any -> nowNanos))))
+                .filter(member -> isTooLong(
+                        Duration.ofNanos(nowNanos - absentSinceNanos.computeIfAbsent(member, any -> nowNanos))))
                 .findFirst();
     }
 
@@ -98,7 +103,10 @@ final class Roster {
         for (MemberId member : new TreeSet<>(names.keySet())) {
             if (!isRunning(member)) {
                 remarks.add(name(member) + " is not running");
-            } else if (view.leader().filter(leader -> !leader.id().equals(member) && !peersOf(leader).contains(member)).isPresent()) {
+            } else if (view.leader()
+                    .filter(leader ->
+                            !leader.id().equals(member) && !peersOf(leader).contains(member))
+                    .isPresent()) {
                 remarks.add(name(member) + " takes no part in the group");
             } else if (nodes.reconnects(member) > 0) {
                 remarks.add(name(member) + " reconnected " + LogText.count(nodes.reconnects(member), "time"));
@@ -111,7 +119,8 @@ final class Roster {
     private boolean isRemoved(MemberId member) {
         return view.leader()
                 .map(Leader::id)
-                .filter(leader -> !leader.equals(member) && !membership.peersOf.apply(leader).contains(member))
+                .filter(leader -> !leader.equals(member)
+                        && !membership.peersOf.apply(leader).contains(member))
                 .isPresent();
     }
 }

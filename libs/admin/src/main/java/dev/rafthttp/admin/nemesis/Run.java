@@ -59,7 +59,13 @@ final class Run {
         void healed();
     }
 
-    Run(NemesisOptions options, FaultInjector faults, ClusterView view, Roster roster, RunClock clock, Supervisor supervisor) {
+    Run(
+            NemesisOptions options,
+            FaultInjector faults,
+            ClusterView view,
+            Roster roster,
+            RunClock clock,
+            Supervisor supervisor) {
         this.options = options;
         this.faults = faults;
         this.view = view;
@@ -147,7 +153,9 @@ final class Run {
         Optional<Obstacle> obstacle = await(() -> check.get().isEmpty(), left) ? Optional.empty() : check.get();
         if (obstacle.isPresent()) {
             long elected = view.elections() - electedBefore;
-            String summary = "within " + options.timeout().toMillis() + " ms, " + when + ": " + obstacle.get().description() + (elected > 1 ? "; " + elected + " leaders were elected meanwhile" : "");
+            String summary = "within " + options.timeout().toMillis() + " ms, " + when + ": "
+                    + obstacle.get().description()
+                    + (elected > 1 ? "; " + elected + " leaders were elected meanwhile" : "");
             throw obstacle.get().isInconclusive()
                     ? RunFailure.inconclusive("no evidence of progress " + summary)
                     : new RunFailure(Outcome.NO_RECOVERY, "no recovery " + summary);
@@ -162,7 +170,8 @@ final class Run {
 
     /** Describes the step. Call once, before its first rule. */
     void note(String format, MemberId... members) {
-        String line = step.label() + ": " + format.formatted(Stream.of(members).map(roster::name).toArray());
+        String line = step.label() + ": "
+                + format.formatted(Stream.of(members).map(roster::name).toArray());
         log.add(line);
         supervisor.stepBegan(log.size() + ". " + line);
     }
@@ -225,7 +234,8 @@ final class Run {
     /** Replaces all rules with those that isolate a member, followed by the given ones. */
     void isolate(MemberId member, FaultRule... others) {
         FaultRule drop = FaultRule.of(FaultAction.DROP);
-        setRules(Stream.concat(Stream.of(drop.from(member), drop.to(member)), Stream.of(others)).toArray(FaultRule[]::new));
+        setRules(Stream.concat(Stream.of(drop.from(member), drop.to(member)), Stream.of(others))
+                .toArray(FaultRule[]::new));
     }
 
     /** Sends the held messages. */
@@ -260,7 +270,8 @@ final class Run {
     private void measureElectionTimeout() throws RunFailure {
         long start = clock.nanoTime();
         if (await(() -> !campaignsOf(followers()).isEmpty() || hasNewLeader(), options.timeout())) {
-            electionTimeout = Collections.max(List.of(Duration.ofNanos(clock.nanoTime() - start), MIN_ELECTION_TIMEOUT));
+            electionTimeout =
+                    Collections.max(List.of(Duration.ofNanos(clock.nanoTime() - start), MIN_ELECTION_TIMEOUT));
         }
     }
 
@@ -278,7 +289,12 @@ final class Run {
 
     /** Waits for a leader that satisfies the condition, and that a member follows. Returns false on timeout. */
     boolean awaitLeader(Predicate<Leader> condition, double electionTimeouts) throws RunFailure {
-        return await(() -> view.leader().filter(leader -> !leader.following().isEmpty()).filter(condition).isPresent(), electionTimeouts);
+        return await(
+                () -> view.leader()
+                        .filter(leader -> !leader.following().isEmpty())
+                        .filter(condition)
+                        .isPresent(),
+                electionTimeouts);
     }
 
     /** Waits until another member than at the start of the step leads. Returns false on timeout. */
@@ -320,7 +336,8 @@ final class Run {
         if (crashed.isPresent()) {
             throw new RunFailure(
                     Outcome.NODE_STOPPED,
-                    "node " + roster.name(crashed.get()) + " stopped and did not reconnect; if the test stops it on purpose,"
+                    "node " + roster.name(crashed.get())
+                            + " stopped and did not reconnect; if the test stops it on purpose,"
                             + " announce that with the helper's method for an expected stop");
         }
     }

@@ -90,7 +90,9 @@ public enum Step {
                     "isolate leader %s until its successor commits, then isolate that, and let only %s campaign",
                     old, old);
             run.isolate(old);
-            run.goal(run.awaitLeader(leader -> !leader.id().equals(old) && leader.hasCommitted(), ELECTION), "no successor committed");
+            run.goal(
+                    run.awaitLeader(leader -> !leader.id().equals(old) && leader.hasCommitted(), ELECTION),
+                    "no successor committed");
             MemberId successor = run.currentLeader().id();
             campaignAlone(run, old, successor);
             run.isolate(successor);
@@ -126,7 +128,7 @@ public enum Step {
                 for (MemberId other : run.members()) {
                     if (!far.contains(other) && !other.equals(bridge)) {
                         rules.add(drop().from(member).to(other));
-rules.add(drop().from(other).to(member));
+                        rules.add(drop().from(other).to(member));
                     }
                 }
             }
@@ -211,10 +213,14 @@ rules.add(drop().from(other).to(member));
         List<MemberId> others = run.members().stream()
                 .filter(each -> !each.equals(candidate) && !each.equals(isolated))
                 .toList();
-        run.isolate(isolated, others.stream().map(drop(MsgVote, MsgPreVote)::from).toArray(FaultRule[]::new));
+        run.isolate(
+                isolated, others.stream().map(drop(MsgVote, MsgPreVote)::from).toArray(FaultRule[]::new));
         long term = run.currentLeader().term();
         // A member may ignore candidates until its own election timeout has expired.
-        run.await(() -> run.campaignsOf(others).size() == others.size() || run.currentLeader().term() > term, 3);
+        run.await(
+                () -> run.campaignsOf(others).size() == others.size()
+                        || run.currentLeader().term() > term,
+                3);
         run.awaitLeader(leader -> leader.id().equals(candidate) && leader.term() > term, 2.5);
         run.goal(!run.campaignsOf(List.of(candidate)).isEmpty(), "it did not campaign");
     }
@@ -236,7 +242,8 @@ rules.add(drop().from(other).to(member));
     public static Step ofLabel(String label) {
         List<String> labels = Stream.of(values()).map(Step::label).toList();
         if (!labels.contains(label)) {
-            throw new IllegalArgumentException("unknown step " + label + " (supported: " + String.join(", ", labels) + ")");
+            throw new IllegalArgumentException(
+                    "unknown step " + label + " (supported: " + String.join(", ", labels) + ")");
         }
         return values()[labels.indexOf(label)];
     }

@@ -86,7 +86,10 @@ final class Links {
     synchronized Set<MemberId> peersOf(MemberId member) {
         // A member can also become unreachable because time has passed, which the listener must learn.
         evaluate();
-        return links.stream().filter(link -> link.from.equals(member)).map(link -> link.to).collect(Collectors.toSet());
+        return links.stream()
+                .filter(link -> link.from.equals(member))
+                .map(link -> link.to)
+                .collect(Collectors.toSet());
     }
 
     synchronized List<RaftStatus.Outage> outages() {

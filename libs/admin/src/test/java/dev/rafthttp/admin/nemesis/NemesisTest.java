@@ -45,10 +45,14 @@ class NemesisTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
     void shouldPassCorrectClusterAndLeaveNoFile(long seed) {
-        Verdict verdict = cluster.nemesis.run(NemesisOptions.shuffled(seed, NemesisOptions.DEFAULT_STEPS, NemesisOptions.DEFAULT_TIMEOUT), cluster.names);
+        Verdict verdict = cluster.nemesis.run(
+                NemesisOptions.shuffled(seed, NemesisOptions.DEFAULT_STEPS, NemesisOptions.DEFAULT_TIMEOUT),
+                cluster.names);
 
         assertThat(verdict.report()).containsPattern("^passed: \\d+ elections, [1-9]\\d+ commits");
-        assertThat(verdict.steps()).map(line -> Step.ofLabel(line.substring(0, line.indexOf(':')))).containsExactlyInAnyOrder(Step.values());
+        assertThat(verdict.steps())
+                .map(line -> Step.ofLabel(line.substring(0, line.indexOf(':'))))
+                .containsExactlyInAnyOrder(Step.values());
         assertThat(verdict.steps().get(0)).startsWith("isolated-leader").doesNotContain("goal not reached");
         assertThat(directory).isEmptyDirectory();
     }
@@ -66,7 +70,10 @@ class NemesisTest {
     void shouldBeInconclusiveWhenLeaderAppendsOnlyFirstEntryOfItsTerm() {
         cluster.writesInTerm = term -> false;
 
-        assertFails(run(ISOLATED_LEADER), Outcome.INCONCLUSIVE, "before any fault: leader a (term 1) has appended no new entry");
+        assertFails(
+                run(ISOLATED_LEADER),
+                Outcome.INCONCLUSIVE,
+                "before any fault: leader a (term 1) has appended no new entry");
     }
 
     @Test
@@ -109,7 +116,10 @@ class NemesisTest {
     void shouldFailWhenMajorityCannotElectLeader() {
         cluster.votesToWin = 3;
 
-        assertFails(run(ISOLATED_LEADER), Outcome.NO_RECOVERY, "leader a (term 1) is isolated: the majority has elected no leader");
+        assertFails(
+                run(ISOLATED_LEADER),
+                Outcome.NO_RECOVERY,
+                "leader a (term 1) is isolated: the majority has elected no leader");
     }
 
     @Test
@@ -233,7 +243,9 @@ class NemesisTest {
 
         assertThat(Thread.interrupted()).isTrue();
         assertFails(verdict, Outcome.INCONCLUSIVE, "canceled");
-        assertThat(cluster.progress.get(0)).contains("seed 7").endsWith(verdict.trace().orElseThrow());
+        assertThat(cluster.progress.get(0))
+                .contains("seed 7")
+                .endsWith(verdict.trace().orElseThrow());
         assertThat(cluster.progress.get(1)).isEqualTo("nemesis: 1. isolated-leader: isolate leader a");
         assertThat(cluster.hasRuleFor(vote(0xa, 1))).isFalse();
         assertThat(Path.of(verdict.trace().orElseThrow())).content().contains("\"fault\":\"drop\"", "\"step\":null");
@@ -241,8 +253,11 @@ class NemesisTest {
 
     @Test
     void shouldParseStepsByName() {
-        assertThat(parse("{steps: [lagging-follower, split-vote]}").steps()).containsExactly(LAGGING_FOLLOWER, Step.SPLIT_VOTE);
-        assertThatIllegalArgumentException().isThrownBy(() -> parse("{steps: [splitvote]}")).withMessageContainingAll("unknown step splitvote", "split-vote");
+        assertThat(parse("{steps: [lagging-follower, split-vote]}").steps())
+                .containsExactly(LAGGING_FOLLOWER, Step.SPLIT_VOTE);
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> parse("{steps: [splitvote]}"))
+                .withMessageContainingAll("unknown step splitvote", "split-vote");
         assertThatIllegalArgumentException().isThrownBy(() -> parse("{steps: []}"));
     }
 
@@ -261,7 +276,12 @@ class NemesisTest {
     }
 
     private static Message vote(long candidate, long term) {
-        return Message.newBuilder().setType(MessageType.MsgVoteResp).setFrom(C.value()).setTo(candidate).setTerm(term).build();
+        return Message.newBuilder()
+                .setType(MessageType.MsgVoteResp)
+                .setFrom(C.value())
+                .setTo(candidate)
+                .setTerm(term)
+                .build();
     }
 
     private static void assertPasses(Verdict verdict) {

@@ -208,7 +208,8 @@ final class ScriptedCluster implements RunClock, MessagePath, AutoCloseable {
                 vote = id;
                 votes.add(id);
                 resetTimer();
-                others().forEach(other -> emit(to(other, MsgVote).setIndex(lastIndex()).setLogTerm(log.get(lastIndex()))));
+                others().forEach(other ->
+                        emit(to(other, MsgVote).setIndex(lastIndex()).setLogTerm(log.get(lastIndex()))));
             }
         }
 
@@ -226,7 +227,10 @@ final class ScriptedCluster implements RunClock, MessagePath, AutoCloseable {
             for (long other : others()) {
                 // An append that starts at an acknowledged entry always fits the follower's log.
                 int previous = matched.getOrDefault(other, 0);
-                Message.Builder append = to(other, MsgApp).setIndex(previous).setLogTerm(log.get(previous)).setCommit(commit);
+                Message.Builder append = to(other, MsgApp)
+                        .setIndex(previous)
+                        .setLogTerm(log.get(previous))
+                        .setCommit(commit);
                 for (int index = previous + 1; index <= lastIndex(); index++) {
                     append.addEntries(Entry.newBuilder().setIndex(index).setTerm(log.get(index)));
                 }
@@ -259,7 +263,8 @@ final class ScriptedCluster implements RunClock, MessagePath, AutoCloseable {
 
         void considerVote(Message request) {
             long lastTerm = log.get(lastIndex());
-            boolean isUpToDate = request.getLogTerm() > lastTerm || (request.getLogTerm() == lastTerm && request.getIndex() >= lastIndex());
+            boolean isUpToDate = request.getLogTerm() > lastTerm
+                    || (request.getLogTerm() == lastTerm && request.getIndex() >= lastIndex());
             if (vote == 0 && isUpToDate) {
                 vote = request.getFrom();
                 resetTimer();
@@ -281,7 +286,11 @@ final class ScriptedCluster implements RunClock, MessagePath, AutoCloseable {
         }
 
         Message.Builder to(long receiver, MessageType type) {
-            return Message.newBuilder().setType(type).setFrom(id).setTo(receiver).setTerm(term);
+            return Message.newBuilder()
+                    .setType(type)
+                    .setFrom(id)
+                    .setTo(receiver)
+                    .setTerm(term);
         }
 
         void emit(Message.Builder draft) {
