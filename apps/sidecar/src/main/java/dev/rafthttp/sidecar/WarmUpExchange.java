@@ -64,7 +64,7 @@ public final class WarmUpExchange implements AutoCloseable {
         directory = Files.createTempDirectory(parent.toAbsolutePath(), "rafthttp-");
     }
 
-    /** @param parent the directory in which to create the temporary one */
+    /** Runs the exchange, with a temporary directory inside the given one. */
     public static void run(Path parent) throws IOException {
         try (WarmUpExchange exchange = new WarmUpExchange(parent)) {
             exchange.join();

@@ -13,6 +13,7 @@ import dev.rafthttp.session.Member;
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
+import dev.rafthttp.testkit.ExpectedErrors;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;
@@ -61,6 +62,7 @@ class CatchUpIT extends SidecarPair {
     }
 
     @Test
+    @ExpectedErrors("was removed from the cluster")
     void shouldRemoveLeaderAtOnce() throws Exception {
         startReplication(false);
 

@@ -84,7 +84,7 @@ public class FairConnector extends ServerConnector {
     @Override
     protected SelectorManager newSelectorManager(Executor executor, Scheduler scheduler, int selectors) {
         return new ServerConnectorManager(executor, scheduler, selectors) {
-            /** The first task is the selector itself. All later ones open or close a connection. */
+            // The first task is the selector itself. All later ones open or close a connection.
             @Override
             protected void execute(Runnable task) {
                 (this.isStarting() ? executor : unauthenticated.lifecycle()).execute(task);

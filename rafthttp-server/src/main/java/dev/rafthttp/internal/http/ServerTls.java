@@ -63,7 +63,7 @@ public final class ServerTls {
      */
     public void addTo(AbstractConnector connector) {
         SslConnectionFactory factory = new SslConnectionFactory(tls, connector.getDefaultProtocol()) {
-            /** Jetty processes buffered records on this executor, which must therefore be the connection's own. */
+            // Jetty processes buffered records on this executor, which must therefore be the connection's own.
             @Override
             protected SslConnection newSslConnection(Connector owner, EndPoint endPoint, SSLEngine engine) {
                 Executor executor = AcceptedEndPoint.executorOf(endPoint, owner.getExecutor());

@@ -2,6 +2,7 @@ package dev.rafthttp.testkit;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.channels.ServerSocketChannel;
@@ -21,7 +22,7 @@ public final class ClosedPort {
     private ClosedPort() {}
 
     private static List<SocketChannel> connect() {
-        InetSocketAddress ephemeral = new InetSocketAddress("127.0.0.1", 0);
+        InetSocketAddress ephemeral = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         try (ServerSocketChannel listener = ServerSocketChannel.open().bind(ephemeral)) {
             SocketChannel client = SocketChannel.open().bind(ephemeral);
             client.connect(listener.getLocalAddress());

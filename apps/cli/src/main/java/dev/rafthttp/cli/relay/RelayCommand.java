@@ -35,12 +35,9 @@ public final class RelayCommand extends ServiceCommand {
     @Mixin
     private final LogOptions log = new LogOptions();
 
-    private final CountDownLatch stop;
-
     /** @param stop counted down to stop the command */
     public RelayCommand(CountDownLatch stop) {
         super(stop);
-        this.stop = stop;
     }
 
     @Override
