@@ -29,7 +29,7 @@ public final class FreeUrls {
     public static URI next() {
         for (int tries = 0; tries < COUNT; tries++) {
             int port = FIRST + NEXT.getAndIncrement() % COUNT;
-            if (claim(port)) {
+            if (claim(port) && isReleased(port)) {
                 return URI.create("http://127.0.0.1:" + port);
             }
         }
@@ -51,6 +51,17 @@ public final class FreeUrls {
                 return closedFirst.isConnected() && client.isConnected();
             }
         } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** A child process that another thread is starting briefly inherits the claim's listener, and keeps it open. */
+    private static boolean isReleased(int port) {
+        try (Socket probe = new Socket()) {
+            probe.setReuseAddress(true);
+            probe.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+            return true;
+        } catch (IOException inUse) {
             return false;
         }
     }

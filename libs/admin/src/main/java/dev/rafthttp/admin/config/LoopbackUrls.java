@@ -31,7 +31,7 @@ public final class LoopbackUrls {
         int start = ThreadLocalRandom.current().nextInt(COUNT);
         for (int tries = 0; tries < COUNT && free.size() < count; tries++) {
             int port = FIRST + (start + tries) % COUNT;
-            if (claim(port)) {
+            if (claim(port) && isReleased(port)) {
                 free.add(URI.create("http://127.0.0.1:" + port));
             }
         }
@@ -57,6 +57,17 @@ public final class LoopbackUrls {
                     Socket closedFirst = listener.accept()) {
                 return closedFirst.isConnected() && client.isConnected();
             }
+        } catch (IOException inUse) {
+            return false;
+        }
+    }
+
+    /** A child process that another thread is starting briefly inherits the claim's listener, and keeps it open. */
+    private static boolean isReleased(int port) {
+        try (Socket probe = new Socket()) {
+            probe.setReuseAddress(true);
+            probe.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+            return true;
         } catch (IOException inUse) {
             return false;
         }
