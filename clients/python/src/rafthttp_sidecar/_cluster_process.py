@@ -41,7 +41,8 @@ class ClusterProcess:
         self._announcement: queue.Queue[bytes] = queue.Queue()
         self._process = subprocess.Popen(
             [executable, "test-cluster", f"--parent={os.getpid()}", "--log-level=error", "--", *names],
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, env=environment)
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, env=environment,
+            start_new_session=True)  # After Ctrl-C, our own signal would be the second, which halts it without a trace.
         self._reader = threading.Thread(target=self._read_output, name="rafthttp-output", daemon=True)
         try:
             self._reader.start()

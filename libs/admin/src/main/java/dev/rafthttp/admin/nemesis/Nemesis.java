@@ -165,6 +165,7 @@ public final class Nemesis {
         Roster roster = new Roster(view, nodes, membership, names, options.timeout());
         Supervisor supervisor = new Supervisor(names);
         Run run = new Run(options, faults, view, roster, clock, supervisor);
+        long checkedBefore = checkedSince(0);
         seed = Optional.of(options.seed());
         try {
             run.execute();
@@ -176,7 +177,7 @@ public final class Nemesis {
         steps = run.log();
         String summary =
                 "passed: " + LogText.count(run.elections(), "election") + ", " + LogText.count(run.commits(), "commit")
-                        + ", " + LogText.count(safety.report().orElseThrow().checked(), "message") + " checked"
+                        + ", " + LogText.count(checkedSince(checkedBefore), "message") + " checked"
                         + roster.remarks().stream().map(", "::concat).collect(Collectors.joining());
         return new Verdict(Outcome.PASSED, report(summary), seed, steps, Optional.empty());
     }
@@ -198,6 +199,12 @@ public final class Nemesis {
             isFinishing = false;
             running.unlock();
         }
+    }
+
+    private long checkedSince(long earlierCount) {
+        long count = safety.report().orElseThrow().checked();
+        // A reset of the checker restarts its count.
+        return count < earlierCount ? count : count - earlierCount;
     }
 
     private boolean isCanceled() {

@@ -75,6 +75,15 @@ final class Roster {
         return !nodes.isStoppedAsExpected(member);
     }
 
+    /** Returns the names of the members whose node has stopped as announced. */
+    List<String> stoppedByTest() {
+        return names.keySet().stream()
+                .filter(nodes::isStoppedAsExpected)
+                .map(this::name)
+                .sorted()
+                .toList();
+    }
+
     /** Returns whether a silence or an absence is longer than a busy machine explains. */
     boolean isTooLong(Duration time) {
         return time.compareTo(maxAbsence) >= 0;

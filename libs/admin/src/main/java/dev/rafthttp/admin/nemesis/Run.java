@@ -18,6 +18,7 @@ import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,7 @@ final class Run {
     private SplittableRandom random = new SplittableRandom(0);
     private Step step = Step.ISOLATED_LEADER;
     private boolean hasMissedGoal;
+    private boolean hasReachedAnyGoal;
 
     /** The leader at the start of the step. */
     private @Nullable Leader initial;
@@ -93,8 +95,8 @@ final class Run {
         } finally {
             heal();
         }
-        if (elections() == 0 && options.steps().contains(Step.ISOLATED_LEADER)) {
-            throw RunFailure.inconclusive("no leader was elected; a majority must remain when the leader is isolated");
+        if (!hasReachedAnyGoal) {
+            throw RunFailure.inconclusive("no step reached its goal");
         }
     }
 
@@ -104,6 +106,7 @@ final class Run {
         hasMissedGoal = false;
         long misnumberedBefore = view.misnumberedAppends();
         step.apply(this);
+        hasReachedAnyGoal |= !hasMissedGoal;
         recover("after step " + log.size());
         if (view.misnumberedAppends() > misnumberedBefore) {
             throw RunFailure.inconclusive("the checker cannot read some of the entries; " + Recovery.ENTRY_RULE);
@@ -155,7 +158,10 @@ final class Run {
             long elected = view.elections() - electedBefore;
             String summary = "within " + options.timeout().toMillis() + " ms, " + when + ": "
                     + obstacle.get().description()
-                    + (elected > 1 ? "; " + elected + " leaders were elected meanwhile" : "");
+                    + (elected > 1 ? "; " + elected + " leaders were elected meanwhile" : "")
+                    + roster.stoppedByTest().stream()
+                            .map(name -> "; the test has stopped " + name)
+                            .collect(Collectors.joining());
             throw obstacle.get().isInconclusive()
                     ? RunFailure.inconclusive("no evidence of progress " + summary)
                     : new RunFailure(Outcome.NO_RECOVERY, "no recovery " + summary);

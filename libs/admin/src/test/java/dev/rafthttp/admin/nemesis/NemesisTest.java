@@ -184,7 +184,7 @@ class NemesisTest {
 
         Verdict verdict = run(ISOLATED_LEADER);
 
-        assertPasses(verdict);
+        assertFails(verdict, Outcome.INCONCLUSIVE, "no step reached its goal");
         assertThat(verdict.report()).contains("[goal not reached: the other running members are no majority]");
     }
 
