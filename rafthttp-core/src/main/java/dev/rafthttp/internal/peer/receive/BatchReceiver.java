@@ -11,6 +11,7 @@ import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -63,10 +64,12 @@ public final class BatchReceiver {
         this.scheduler = environment.scheduler();
         this.holdNanos = environment.config().timers().ackIdleInterval().toNanos();
         this.mailbox = new Mailbox(environment.executor());
+        // The lane may close the stream while it accepts it, before the receiver has been assigned.
+        CompletableFuture<Void> assigned = new CompletableFuture<>();
         this.receiver = accept.apply(new InboundStream() {
             @Override
             public void close(Throwable cause) {
-                mailbox.executeLater(() -> closed(cause));
+                assigned.thenRun(() -> mailbox.executeLater(() -> closed(cause)));
             }
 
             @Override
@@ -74,6 +77,7 @@ public final class BatchReceiver {
                 mailbox.executeLater(BatchReceiver.this::readIfPaused);
             }
         });
+        assigned.complete(null);
     }
 
     /** Returns the extensions that were negotiated for the stream. */

@@ -11,7 +11,9 @@ import dev.rafthttp.internal.peer.common.Batch;
 import dev.rafthttp.internal.peer.common.Batch.Position;
 import dev.rafthttp.internal.peer.common.Extensions;
 import dev.rafthttp.internal.protocol.RejectionReason;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -21,7 +23,7 @@ class BatchReceiverTest {
     private static final int FRAME = STREAM.remaining() / 3;
 
     private final PeerBench bench = new PeerBench();
-    private final BatchReceiver receiver = bench.peer
+    private BatchReceiver receiver = bench.peer
             .inbound(StreamType.MESSAGE)
             .acceptBatches(bench.peer.inbox().recipient(), "one", new RequestId("process", 2), Extensions.NONE);
 
@@ -194,5 +196,18 @@ class BatchReceiverTest {
                 .acceptBatches(bench.peer.inbox().recipient(), "new", new RequestId("restarted", 1), Extensions.NONE);
 
         assertThat(receiver.isClosed()).isTrue();
+    }
+
+    @Test
+    void shouldRejectBatchWhenStreamWasClosedWhileBeingAccepted() {
+        receiver = new BatchReceiver(bench.fixture.environment(config -> config), Extensions.NONE, stream -> {
+            InboundLane lane = bench.peer.inbound(StreamType.MESSAGE);
+            StreamReceiver accepted = lane.accept(bench.peer.inbox().recipient(), stream, Duration.ofSeconds(5));
+            accepted.close(new IOException("the node has detached"));
+            bench.settle();
+            return accepted;
+        });
+
+        assertThat(post(0, FRAME)).containsExactly("UNKNOWN_STREAM");
     }
 }
