@@ -118,8 +118,8 @@ public final class Interrupts {
     }
 
     /**
-     * Runs a task on a new thread, waits for it, and rethrows its failure. This is for stopping Jetty's components, which
-     * consume an interrupt and then remain partly running.
+     * Runs a task on a new thread, waits for it, and rethrows its failure. This is for stopping Jetty's components,
+     * which consume an interrupt and then remain partly running.
      */
     public static void runUninterruptibly(String threadName, Runnable task) {
         try {

@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread pool and timer shared by all member proxies. Each member adds only three selectors and an acceptor. Must be
- * started before the proxies and closed after them, by the same thread.
+ * The thread pool and timer shared by all member proxies. Each member adds only three selectors and an acceptor. Must
+ * be started before the proxies and closed after them, by the same thread.
  */
 public final class RelayThreads implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RelayThreads.class);

@@ -117,8 +117,8 @@ public final class AdminApi implements AutoCloseable {
     }
 
     /**
-     * Resolves a name or an ID. A misspelled name can be a valid hexadecimal ID, so a process that tests a whole cluster
-     * accepts only the IDs of its members.
+     * Resolves a name or an ID. A misspelled name can be a valid hexadecimal ID, so a process that tests a whole
+     * cluster accepts only the IDs of its members.
      */
     private MemberId member(String text) {
         return subject.named(text).orElseGet(() -> {

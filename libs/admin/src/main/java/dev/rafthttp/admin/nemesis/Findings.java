@@ -9,7 +9,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** The safety violations that fail a test: those since the checker's last reset, unless it ignores them. Thread-safe. */
+/**
+ * The safety violations that fail a test: those since the checker's last reset, unless it ignores them. Thread-safe.
+ */
 final class Findings {
     /** In the order of detection. One per property suffices, and many of an ignored one cannot displace it. */
     private final Map<SafetyProperty, SafetyViolation> firstByProperty = new LinkedHashMap<>();

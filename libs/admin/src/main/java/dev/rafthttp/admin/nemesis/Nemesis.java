@@ -93,7 +93,9 @@ public final class Nemesis {
         isTracing = true;
     }
 
-    /** Sets the output for each run's seed, trace path and steps, which must survive a crash. The default is the log. */
+    /**
+     * Sets the output for each run's seed, trace path and steps, which must survive a crash. The default is the log.
+     */
     public void reportProgressTo(Consumer<String> lines) {
         progress = lines;
     }

@@ -22,8 +22,8 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Serves {@code POST /v1/nemesis}, which responds when the run has ended, and the requests that say what a test expects.
- * Disconnecting cancels a run. Thread-safe.
+ * Serves {@code POST /v1/nemesis}, which responds when the run has ended, and the requests that say what a test
+ * expects. Disconnecting cancels a run. Thread-safe.
  */
 public final class NemesisApi {
     public static final String PATH = "/v1/nemesis";

@@ -19,8 +19,8 @@ import java.util.stream.Stream;
 
 /**
  * The faults of the nemesis. Each step begins in a healthy cluster, and the run heals the network after it. Times are
- * multiples of the measured election timeout. Only {@link #ISOLATED_LEADER} demands progress, because a correct Raft may
- * stall under the other faults. A step that does not bring about its situation is marked in the report.
+ * multiples of the measured election timeout. Only {@link #ISOLATED_LEADER} demands progress, because a correct Raft
+ * may stall under the other faults. A step that does not bring about its situation is marked in the report.
  */
 public enum Step {
     /** The others elect a leader, while the old one still accepts writes. The first step by default. */
