@@ -3,11 +3,13 @@ package dev.rafthttp.system.matrix;
 import dev.rafthttp.Dialect;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs {@link Scenario} for all pairs of feature settings. */
+@Tag("stress")
 class MatrixIT {
     /** Generates the pairs separately for each dialect, because the etcd dialect disables most features. */
     static Stream<Combination> rows() {

@@ -36,11 +36,13 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Overloads a sidecar with a small heap, and verifies that every request terminates and that the sidecar recovers. */
+@Tag("stress")
 class SmallHeapIT extends SidecarFixture {
     private static final int HEAP_MIB = 64;
     private static final int HUGE = 100 << 20;
