@@ -37,6 +37,10 @@ final class GroupChecker {
         return 512 + terms.heapBytes() + log.heapBytes();
     }
 
+    void restarted(long member) {
+        terms.forgetCandidacies(member);
+    }
+
     /**
      * Checks a message. Returns false if no rule applies to the message type.
      *
@@ -69,7 +73,7 @@ final class GroupChecker {
      * WIRE: {@code vote} is set if a member may vote again in the same term for a greater candidate, as openraft does
      * by default. A term can then have several leaders. etcd uses the field only in local messages.
      */
-    private static boolean hasSharedTerm(Message message) {
+    static boolean hasSharedTerm(Message message) {
         return message.getVote() != 0;
     }
 

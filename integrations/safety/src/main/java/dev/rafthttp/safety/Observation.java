@@ -5,7 +5,8 @@ import dev.rafthttp.raftpb.MessageType;
 import java.time.Instant;
 
 /**
- * A message that serves as evidence of a violation.
+ * A message that serves as evidence of a violation. A node's report of what it has applied is represented as in etcd,
+ * by a MsgStorageApplyResp to itself, with term 0.
  *
  * @param time when the message was observed
  * @param term the message's term
@@ -14,6 +15,9 @@ import java.time.Instant;
 public record Observation(Instant time, MemberId from, MemberId to, MessageType type, long term, String says) {
     @Override
     public String toString() {
+        if (type == MessageType.MsgStorageApplyResp) {
+            return "report from " + from + " at " + time + ": " + says;
+        }
         return type + " (term " + term + ") from " + from + " to " + to + " at " + time + ": " + says;
     }
 }

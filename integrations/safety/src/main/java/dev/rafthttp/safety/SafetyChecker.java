@@ -2,6 +2,7 @@ package dev.rafthttp.safety;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -136,6 +137,20 @@ public final class SafetyChecker {
             eldest.remove();
         }
         return isChecked;
+    }
+
+    /**
+     * Records that a member may have restarted. Its earlier vote requests then count as votes only in the terms that it
+     * leads, because a candidate may request votes before it has stored its own, as hashicorp/raft does. In groups, this
+     * applies to the replicas that have the member's ID.
+     */
+    public synchronized void restarted(MemberId member) {
+        single.restarted(member.value());
+        for (GroupChecker checker : groups.values()) {
+            groupBytes -= checker.heapBytes();
+            checker.restarted(member.value());
+            groupBytes += checker.heapBytes();
+        }
     }
 
     /** Returns whether the sender has marked a message as {@linkplain SafetyChecker unchecked}. */

@@ -1,7 +1,7 @@
 package dev.rafthttp.safety;
 
 /**
- * A pair of messages that correct Raft members could not both have sent.
+ * A violation of a safety property, with the two messages that show it.
  *
  * @param property the violated property
  * @param group the unsigned group ID, or {@link dev.rafthttp.Envelope#NO_GROUP}; within a group, IDs identify replicas

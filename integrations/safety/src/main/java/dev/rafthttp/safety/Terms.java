@@ -33,6 +33,11 @@ final class Terms {
         return term;
     }
 
+    void forgetCandidacies(long member) {
+        terms.values().forEach(term -> term.forgetCandidacy(member));
+        latest = null;
+    }
+
     /** Returns the estimated heap size. Runs in time linear in the number of terms. */
     int heapBytes() {
         Term cached = latest;

@@ -74,7 +74,15 @@ final class Violations {
         return drained;
     }
 
+    long count() {
+        return count;
+    }
+
+    List<SafetyViolation> earliest() {
+        return List.copyOf(kept);
+    }
+
     SafetyReport report(long messages, long checked, long skipped) {
-        return new SafetyReport(messages, checked, skipped, count, List.copyOf(kept));
+        return new SafetyReport(messages, checked, skipped, count, earliest());
     }
 }

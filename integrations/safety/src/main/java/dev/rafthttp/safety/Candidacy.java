@@ -1,0 +1,109 @@
+package dev.rafthttp.safety;
+
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** One member's campaign for a term, and its leadership of that term if it follows. Guarded by the checker's lock. */
+final class Candidacy {
+    final MemberHistory member;
+    final long term;
+
+    /** Its vote request with the most up-to-date log. Requests differ only if it restarted in between. */
+    @Nullable Request request;
+
+    /** The members that have received its request, and have not responded. */
+    final Set<MemberHistory> pendingVoters = new HashSet<>();
+
+    /** The members whose votes it may count, including itself. */
+    final Set<MemberHistory> votes = new HashSet<>();
+
+    /** Its first message as the leader. */
+    @Nullable Seen leads;
+
+    /** Whether it leads after an election within the history, so that all entries of its term are new. */
+    boolean isElected;
+
+    /** No entry of its own term has a lower index. */
+    long firstOwnIndex = Long.MAX_VALUE;
+
+    /** The entry that precedes those of its own term, once an append has shown it. */
+    @Nullable LogPosition base;
+
+    /** The highest commit index that it has announced. */
+    long commit;
+
+    final Map<MemberHistory, Follower> followers = new HashMap<>();
+
+    record Request(LogPosition last, Seen seen) {}
+
+    record Acknowledgement(long index, Seen seen) {}
+
+    /** The replication to one member. */
+    static final class Follower {
+        /** The highest index in any message that it received. */
+        long deliveredIndex;
+
+        /** The highest index that it received before it was known to be in a later term. */
+        long timelyIndex;
+
+        /** The proof that it was in a later term when it received the indexes above {@link #timelyIndex}. */
+        @Nullable Seen laterTerm;
+
+        /** The highest index that a heartbeat has asked it to confirm. */
+        long heartbeatIndex;
+
+        /** The highest index that the leader may regard as acknowledged. An upper bound. */
+        long matchIndex;
+
+        /** Its highest unambiguous acknowledgement. A lower bound. */
+        @Nullable Acknowledgement acknowledged;
+
+        /** The value of {@link #acknowledged} at its last restart. */
+        @Nullable Acknowledgement acknowledgedAtRestart;
+
+        /** It has received the leader's log up to this index. */
+        long verifiedIndex;
+    }
+
+    Candidacy(MemberHistory member, long term) {
+        this.member = member;
+        this.term = term;
+        votes.add(member);
+    }
+
+    Follower follower(MemberHistory other) {
+        return followers.computeIfAbsent(other, any -> new Follower());
+    }
+
+    void recordRequest(LogPosition last, Seen seen) {
+        firstOwnIndex = Math.min(firstOwnIndex, last.index() + 1);
+        if (request == null || request.last.isBefore(last)) {
+            request = new Request(last, seen);
+        }
+    }
+
+    /** Records an entry of its log, and the one before it. */
+    void recordEntry(LogPosition previous, LogPosition entry) {
+        if (entry.term() == term) {
+            firstOwnIndex = Math.min(firstOwnIndex, entry.index());
+            // etcd sends a log term of 0 if the previous entry has been compacted.
+            if (base == null && previous.term() < term && (previous.term() > 0 || previous.index() == 0)) {
+                base = previous;
+            }
+        }
+    }
+
+    /** Returns the highest index that so many members may have, counting the leader. There must be at least two. */
+    long matchedBy(int members) {
+        return followers.values().stream()
+                .map(follower -> follower.matchIndex)
+                .sorted(Comparator.reverseOrder())
+                .skip(members - 2L)
+                .findFirst()
+                .orElse(0L);
+    }
+}

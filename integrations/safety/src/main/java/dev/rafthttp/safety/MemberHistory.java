@@ -1,0 +1,70 @@
+package dev.rafthttp.safety;
+
+import dev.rafthttp.MemberId;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** What the history shows about one member, across all terms. Compared by identity. Guarded by the checker's lock. */
+final class MemberHistory {
+    final MemberId id;
+
+    /**
+     * Itself, and those whom it has asked for a vote or voted for. Unless the membership changes, these are some or all
+     * of the voters, so a quorum of them is never too large.
+     */
+    final Set<MemberId> voters = new HashSet<>();
+
+    @Nullable Set<MemberId> statedVoters;
+
+    /** The first term that it cannot have won before the history began. */
+    long firstNewTerm = Long.MAX_VALUE;
+
+    /** The message with the highest term that it must have stored: a vote, an acknowledgement or a leader's. */
+    @Nullable Seen storedTerm;
+
+    /** The value of {@link #storedTerm} at its last restart. */
+    @Nullable Seen storedTermAtRestart;
+
+    /** The append, heartbeat or snapshot with the highest term that each member has delivered to it. */
+    final Map<MemberHistory, Seen> latestAppends = new HashMap<>();
+
+    /** The highest index of a snapshot that it has received. */
+    long snapshotIndex;
+
+    /** It may have any entry up to this index, because it received a snapshot or entries that cannot be read. */
+    long assumedIndex;
+
+    /** It may have any entry up to this term. */
+    long assumedTerm;
+
+    boolean hasConnected;
+
+    MemberHistory(MemberId id) {
+        this.id = id;
+        voters.add(id);
+    }
+
+    void recordStoredTerm(Seen proof) {
+        firstNewTerm = Math.min(firstNewTerm, proof.term() + 1);
+        if (storedTerm == null || proof.term() > storedTerm.term()) {
+            storedTerm = proof;
+        }
+    }
+
+    int electionQuorum() {
+        return voters.size() / 2 + 1;
+    }
+
+    /** Half of an even number of voters overlaps every election quorum, and MicroRaft commits with that. */
+    int commitQuorum() {
+        return (voters.size() + 1) / 2;
+    }
+
+    @Override
+    public String toString() {
+        return id.toString();
+    }
+}
