@@ -4,6 +4,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.api.Instruments;
+import dev.rafthttp.admin.nemesis.NodeControl;
 import dev.rafthttp.sidecar.ServerIds;
 import dev.rafthttp.sidecar.TestCluster;
 import dev.rafthttp.sidecar.WarmUpExchange;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * <pre>{@code
  * try (RaftCluster cluster = RaftCluster.start("a", "b", "c")) {
  *     // Start a node for each member with cluster.clientBuilder(member, callback), and keep writing.
- *     cluster.runNemesis(10);
+ *     cluster.runNemesis();
  * }
  * }</pre>
  *
@@ -107,6 +109,39 @@ public final class RaftCluster extends RaftNetwork implements AutoCloseable {
      */
     public SidecarClient.Builder clientBuilder(String member, RaftCallback node) {
         return SidecarClient.builder(sessionUrl(member), id(member), cluster(), node);
+    }
+
+    /** Kills or starts the node of a member. */
+    @FunctionalInterface
+    public interface NodeAction {
+        /** Called on the thread that runs the nemesis. An exception fails the run. */
+        void run(String member) throws Exception;
+    }
+
+    /**
+     * Lets the nemesis restart nodes, which tests what they store.
+     *
+     * @param kill stops a node at once, without a flush or a leadership transfer, and closes its client
+     * @param start starts a node from its stored data. It must not wait for a leader, because the node may be isolated
+     */
+    public void enableRestarts(NodeAction kill, NodeAction start) {
+        control = Optional.of((action, members) -> {
+            for (String member : members) {
+                (action == NodeControl.Action.KILL ? kill : start).run(member);
+            }
+        });
+    }
+
+    /**
+     * Reports what a member's node has applied. Two digests for one index violate state machine safety. Performs no
+     * I/O, so the node may call it from its own thread.
+     *
+     * @param index the unsigned index of the log entry
+     * @param digest a digest of that entry, or of the state after it, with 1 to 128 characters
+     * @throws IllegalArgumentException if the digest is empty or too long
+     */
+    public void reportApplied(String member, long index, String digest) {
+        nemesis().applied(id(member), index, digest);
     }
 
     @Override

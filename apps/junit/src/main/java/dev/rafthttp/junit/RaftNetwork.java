@@ -6,6 +6,7 @@ import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.faults.FaultRule;
 import dev.rafthttp.admin.nemesis.Nemesis;
 import dev.rafthttp.admin.nemesis.NemesisOptions;
+import dev.rafthttp.admin.nemesis.NodeControl;
 import dev.rafthttp.admin.nemesis.Step;
 import dev.rafthttp.admin.nemesis.Verdict;
 import dev.rafthttp.raftpb.Message;
@@ -32,6 +33,7 @@ public abstract sealed class RaftNetwork permits RaftCluster, RaftRelay {
 
     final RecentMessages messages = new RecentMessages();
     final long seed = Long.getLong(SEED, 1);
+    volatile Optional<NodeControl> control = Optional.empty();
 
     private final List<String> names;
     private volatile Duration timeout = NemesisOptions.DEFAULT_TIMEOUT;
@@ -104,27 +106,36 @@ public abstract sealed class RaftNetwork permits RaftCluster, RaftRelay {
 
     /**
      * Runs the nemesis, which aims faults at the leader and its followers, and heals the network after each step. Write
-     * to the members meanwhile. {@link #SEED} determines the steps, but not their timing. All other faults are cleared.
-     * The seed, the path of the trace and each step are printed to {@code System.err} as the run proceeds.
+     * to the members meanwhile. Every available step is applied once; {@link #SEED} determines their order, but not
+     * their timing. All other faults are cleared. The seed, the path of the trace and each step are printed to {@code
+     * System.err} as the run proceeds.
      *
-     * @param steps the number of steps, at least 1; ten include every kind
      * @return a description of the steps
      * @throws AssertionError on a safety violation, an {@linkplain #expectStop unexpected stop}, if Raft does not
      *     recover from a step within the timeout, or if the run is inconclusive. The message has the evidence, the
      *     steps, the seed and the paths of a trace and a diagram
      */
-    public String runNemesis(int steps) throws InterruptedException {
-        return run(NemesisOptions.shuffled(seed, steps, timeout));
+    public String runNemesis() throws InterruptedException {
+        return runNemesis(availableSteps().size());
     }
 
-    /** Like {@link #runNemesis(int)}, but runs the named steps in order, such as {@code "isolated-leader"}. */
+    /** Like {@link #runNemesis()}, but with a number of steps, from 1 to 10,000. */
+    public String runNemesis(int steps) throws InterruptedException {
+        return run(NemesisOptions.shuffled(seed, availableSteps(), steps, timeout));
+    }
+
+    /** Like {@link #runNemesis()}, but runs the named steps in order, such as {@code "isolated-leader"}. */
     public String runNemesis(String... steps) throws InterruptedException {
         return run(new NemesisOptions(seed, Stream.of(steps).map(Step::ofLabel).toList(), timeout));
     }
 
+    private List<Step> availableSteps() {
+        return nemesis().availableSteps(control.isPresent());
+    }
+
     private String run(NemesisOptions options) throws InterruptedException {
         nemesis().reportProgressTo(System.err::println);
-        Verdict verdict = nemesis().run(options, names.stream().collect(Collectors.toMap(this::id, name -> name)));
+        Verdict verdict = nemesis().run(options, names.stream().collect(Collectors.toMap(this::id, name -> name)), control);
         if (Thread.interrupted()) {
             throw new InterruptedException(verdict.report());
         }

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.api.AdminApi;
@@ -10,6 +11,7 @@ import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.http.FieldLimit;
 import dev.rafthttp.admin.http.ServiceThreads;
+import dev.rafthttp.admin.nemesis.Nemesis;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.net.UrlHost;
@@ -92,8 +94,11 @@ public final class Sidecar implements Service {
         MemberId member = options.member();
         names = new MemberNames(cluster.names());
         directories = new Directories("the sidecar for member " + member);
-        Instruments own =
-                Instruments.of(shared.isEmpty() ? options.experiment() : Experiment.NONE, Optional.of(member));
+        Optional<Nemesis> nemesis = shared.flatMap(Instruments::nemesis);
+        // In a test cluster, a sidecar's own instruments see only the messages that it delivers.
+        Instruments own = nemesis.isPresent()
+                ? Instruments.of(Experiment.NONE, Optional.of(member), nemesis.get()::delivered)
+                : Instruments.of(options.experiment(), Optional.of(member));
         Instruments instruments = shared.orElse(own);
         NodeEvents events = new NodeEvents(
                 instruments.events(),
@@ -125,7 +130,10 @@ public final class Sidecar implements Service {
                     names,
                     cluster.dialect(),
                     options.transport().encoding().checksums(),
-                    instruments.raft()::voters);
+                    voters -> {
+                        instruments.raft().voters(voters);
+                        nemesis.ifPresent(present -> present.statedVoters(member, voters));
+                    });
             Outgoing outgoing = new Outgoing(
                     member, peers, internals, instruments, maxMessageBytes, peerLimits, (message, reason, error) -> {
                         events.unsent(message, reason, error);
@@ -139,7 +147,7 @@ public final class Sidecar implements Service {
                     incoming,
                     sessionThreads,
                     clock,
-                    isAttached -> instruments.nemesis().ifPresent(nemesis -> nemesis.setRunning(member, isAttached)));
+                    isAttached -> nemesis.ifPresent(present -> present.setRunning(member, isAttached)));
             node = new NodeCallback.Node(
                     peers, attachment, new OutgoingSnapshots(internals, outgoing, snapshots, progress, sessionThreads));
         } catch (RuntimeException e) {
@@ -244,6 +252,11 @@ public final class Sidecar implements Service {
     /** Returns the URLs on which the started sidecar listens for peers. */
     public List<URI> peerUrls() {
         return transport.urls();
+    }
+
+    /** See {@link Attachment#inject}. */
+    void inject(Envelope envelope) {
+        node.attachment().inject(envelope);
     }
 
     TransportStatus transportStatus() {

@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemotePolicy;
@@ -21,6 +22,7 @@ import dev.rafthttp.admin.diagnosis.Problem;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.json.PeerDocument;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.nemesis.Nemesis;
 import dev.rafthttp.admin.nemesis.Verdict;
 import dev.rafthttp.admin.raft.RaftStatus;
@@ -139,13 +141,21 @@ public final class TestCluster implements AutoCloseable {
      * @throws CannotRunException if a port cannot be bound
      */
     public void start() {
-        nemesis.startTrace();
+        nemesis.enableHistory(names.keySet(), this::deliver);
         for (Member member : description.members) {
             Sidecar sidecar = new Sidecar(optionsOf(member), instruments);
             sidecars.add(sidecar);
             sidecar.start();
         }
         api.start();
+    }
+
+    private void deliver(RoutedMessage routed) {
+        for (int i = 0; i < sidecars.size(); i++) {
+            if (description.members.get(i).id.value() == routed.to()) {
+                sidecars.get(i).inject(new Envelope(new MemberId(routed.from()), routed.group(), routed.message()));
+            }
+        }
     }
 
     private SidecarOptions optionsOf(Member member) {

@@ -2,6 +2,7 @@ package dev.rafthttp.cli.check;
 
 import dev.rafthttp.admin.trace.Diagram;
 import dev.rafthttp.admin.trace.TraceRecord;
+import dev.rafthttp.admin.trace.TraceRecord.Connected;
 import dev.rafthttp.admin.trace.TraceRecord.Sent;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
@@ -29,17 +30,17 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code rafthttp check}: checks Raft safety properties in a trace recorded by {@code tap}. */
+/** {@code rafthttp check}: checks Raft safety properties in a trace recorded by {@code tap} or the nemesis. */
 @Command(
         name = "check",
-        description = "Check Raft safety properties in a trace recorded by tap. Prints each violation with the two"
-                + " conflicting messages.",
+        description = "Check Raft safety properties in a trace recorded by tap or the nemesis. Prints each violation"
+                + " with the two messages that show it.",
         exitCodeList = {
             "0:No violations found",
             "1:A file is unreadable or is not a valid trace, or the diagram cannot be written",
             Commands.EXIT_2,
             "3:A safety property was violated",
-            "4:The trace contains no messages that can be checked"
+            "4:The trace contains no messages that can be checked, or an incomplete history"
         })
 @Examples("""
         rafthttp check trace.jsonl
@@ -80,6 +81,8 @@ public final class CheckCommand implements Callable<Integer> {
 
     private final Diagram diagram = new Diagram();
     private long violations;
+    private long ignoredViolations;
+    private boolean isIncomplete;
 
     /** Requires the extension, so that {@code --diagram *.jsonl} cannot overwrite a trace. */
     static final class PageFile implements ITypeConverter<Path> {
@@ -103,10 +106,11 @@ public final class CheckCommand implements Callable<Integer> {
         log.apply();
         SafetyChecker checker = new SafetyChecker(SafetyChecker.DEFAULT_ENTRIES, this::onViolation);
         for (String file : files) {
+            HistoryReplay history = new HistoryReplay();
             try (InputStream trace = file.equals("-") ? in : new FileInputStream(file)) {
                 TraceReader.read(
                         trace,
-                        record -> onRecord(record, checker),
+                        record -> onRecord(record, checker, history),
                         gap -> err.println("rafthttp check: " + file + ": " + gap));
             } catch (FileNotFoundException e) {
                 err.println("rafthttp check: cannot read " + e.getMessage());
@@ -115,6 +119,7 @@ public final class CheckCommand implements Callable<Integer> {
                 err.println("rafthttp check: cannot read " + file + ": " + e.getMessage());
                 return 1;
             }
+            conclude(file, history);
         }
         int status = summarize(checker.report());
         if (page != null) {
@@ -129,17 +134,32 @@ public final class CheckCommand implements Callable<Integer> {
         return status;
     }
 
-    private void onRecord(TraceRecord record, SafetyChecker checker) {
+    private void onRecord(TraceRecord record, SafetyChecker checker, HistoryReplay history) {
+        history.add(record);
         if (page != null) {
             diagram.add(record);
         }
         if (record instanceof Sent sent) {
             checker.saw(sent.routed().group(), sent.routed().message(), sent.epochMillis());
+        } else if (record instanceof Connected connected) {
+            checker.restarted(connected.member());
         }
     }
 
+    private void conclude(String file, HistoryReplay history) {
+        history.violations().forEach(this::onViolation);
+        history.coverage().ifPresent(out::println);
+        history.gap().ifPresent(gap -> {
+            isIncomplete = true;
+            err.println("rafthttp check: " + file + ": the trace is incomplete (" + gap
+                    + "), so the members' histories cannot be checked");
+        });
+    }
+
     private void onViolation(SafetyViolation violation) {
-        if (!ignored.contains(violation.property())) {
+        if (ignored.contains(violation.property())) {
+            ignoredViolations++;
+        } else {
             violations++;
             out.println(violation);
             diagram.highlight(violation);
@@ -147,14 +167,17 @@ public final class CheckCommand implements Callable<Integer> {
     }
 
     private int summarize(SafetyReport report) {
-        if (report.isInconclusive()) {
+        if (report.isInconclusive() && violations == 0) {
             err.println("rafthttp check: no checkable messages found (" + report.messages()
                     + " read); only append, heartbeat, vote and snapshot messages with a term can be checked");
             return EXIT_INCONCLUSIVE;
         }
         String skipped = report.skipped() == 0 ? "" : ", skipped: " + report.skipped();
         out.println("messages checked: " + (report.messages() - report.skipped()) + skipped + ", safety violations: "
-                + violations + (ignored.isEmpty() ? "" : ", ignored: " + (report.count() - violations)));
-        return violations == 0 ? 0 : EXIT_VIOLATION;
+                + violations + (ignored.isEmpty() ? "" : ", ignored: " + ignoredViolations));
+        if (violations > 0) {
+            return EXIT_VIOLATION;
+        }
+        return isIncomplete ? EXIT_INCONCLUSIVE : 0;
     }
 }

@@ -8,11 +8,16 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.trace.TraceRecord;
+import dev.rafthttp.admin.trace.TraceRecord.Applied;
+import dev.rafthttp.admin.trace.TraceRecord.Connected;
+import dev.rafthttp.admin.trace.TraceRecord.Delivered;
 import dev.rafthttp.admin.trace.TraceRecord.Header;
 import dev.rafthttp.admin.trace.TraceRecord.Sent;
 import dev.rafthttp.admin.trace.TraceRecord.StepChange;
+import dev.rafthttp.admin.trace.TraceRecord.Voters;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.safety.HistoryChecker.Start;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,8 +26,12 @@ import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /** Parses a trace in the JSON Lines format of {@code GET /v1/tap}, with the records that the nemesis adds. */
@@ -48,15 +57,14 @@ final class TraceReader {
                     gaps.accept("line " + number + ": tap missed "
                             + LogText.count(json.get("missed").getAsLong(), "message"));
                 } else if (json.has("time") && json.has("message")) {
-                    Message message = MessageJson.parse(
-                            StandardCharsets.UTF_8.encode(json.get("message").toString()));
-                    records.accept(new Sent(
-                            epochMillis(json.get("time").getAsString(), number),
-                            routed(json, message),
-                            text(json, "fault")));
+                    records.accept(new Sent(epochMillis(json, number), routed(json), text(json, "fault")));
+                } else if (json.has("time") && json.has("delivered")) {
+                    records.accept(new Delivered(epochMillis(json, number), routed(json.get("delivered").getAsJsonObject())));
+                } else if (json.has("time") && json.has("member")) {
+                    records.accept(memberEvent(json, epochMillis(json, number)));
                 } else if (json.has("time") && json.has("step")) {
                     records.accept(
-                            new StepChange(epochMillis(json.get("time").getAsString(), number), text(json, "step")));
+                            new StepChange(epochMillis(json, number), text(json, "step")));
                 } else if (json.has("names")) {
                     records.accept(header(json));
                 } else {
@@ -88,10 +96,26 @@ final class TraceReader {
                 .getAsJsonObject()
                 .asMap()
                 .forEach((id, name) -> names.put(MemberId.parse(id), name.getAsString()));
-        return new Header(names, text(line, "report").orElse(""));
+        OptionalLong events = line.has("events") ? OptionalLong.of(line.get("events").getAsLong()) : OptionalLong.empty();
+        return new Header(names, text(line, "report").orElse(""), events);
     }
 
-    private static long epochMillis(String timestamp, long lineNumber) throws IOException {
+    private static TraceRecord memberEvent(JsonObject line, long epochMillis) {
+        MemberId member = MemberId.parse(line.get("member").getAsString());
+        if (line.has("voters")) {
+            Set<MemberId> voters = new HashSet<>();
+            line.get("voters").getAsJsonArray().forEach(id -> voters.add(MemberId.parse(id.getAsString())));
+            return new Voters(epochMillis, member, voters);
+        }
+        if (line.has("applied")) {
+            long index = Long.parseUnsignedLong(line.get("applied").getAsString());
+            return new Applied(epochMillis, member, index, text(line, "digest").orElse(""));
+        }
+        return new Connected(epochMillis, member, Start.valueOf(text(line, "start").orElse("").toUpperCase(Locale.ROOT)));
+    }
+
+    private static long epochMillis(JsonObject line, long lineNumber) throws IOException {
+        String timestamp = line.get("time").getAsString();
         try {
             return Instant.parse(timestamp).toEpochMilli();
         } catch (DateTimeException e) {
@@ -101,7 +125,8 @@ final class TraceReader {
         }
     }
 
-    private static RoutedMessage routed(JsonObject line, Message message) {
+    private static RoutedMessage routed(JsonObject line) {
+        Message message = MessageJson.parse(StandardCharsets.UTF_8.encode(String.valueOf(line.get("message"))));
         long group =
                 line.has("group") ? RoutedMessage.parseGroup(line.get("group").getAsString()) : 0;
         if (group == 0) {

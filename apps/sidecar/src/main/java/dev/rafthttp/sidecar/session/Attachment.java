@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar.session;
 
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.session.Draining;
@@ -192,6 +193,14 @@ public final class Attachment {
         Session session = current;
         if (session != null) {
             session.reportLoss(member, group, reason, detail);
+        }
+    }
+
+    /** Passes a message to the current node, if there is one, as if it had just arrived. Only for a test cluster. */
+    public void inject(Envelope envelope) {
+        Session session = session();
+        if (session != null) {
+            incoming.deliver(session, envelope);
         }
     }
 

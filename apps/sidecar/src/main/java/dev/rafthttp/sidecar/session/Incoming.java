@@ -61,7 +61,7 @@ public final class Incoming {
         };
     }
 
-    private CompletionStage<Void> deliver(Session session, Envelope envelope) {
+    CompletionStage<Void> deliver(Session session, Envelope envelope) {
         if (envelope.message().getType() == MessageType.MsgSnap) {
             return offerFromMemory(session, envelope);
         }

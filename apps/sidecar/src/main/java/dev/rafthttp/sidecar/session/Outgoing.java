@@ -52,6 +52,7 @@ public final class Outgoing {
     private final Tap tap;
     private final RaftObserver raft;
     private final @Nullable FaultInjector faults;
+    private final boolean isTestCluster;
     private final int maxMessageBytes;
     private final PeerLimits peerLimits;
     private final DropListener drops;
@@ -79,8 +80,9 @@ public final class Outgoing {
     }
 
     /**
-     * @param instruments the observers of outgoing messages. The tap receives only queued messages. The Raft observer
-     *     also receives dropped ones, so that it can detect a candidate whose vote requests reach no peer
+     * @param instruments the observers of outgoing messages. Outside a test cluster, the tap receives only queued
+     *     messages. The Raft observer also receives dropped ones, so that it can detect a candidate whose vote requests
+     *     reach no peer
      */
     public Outgoing(
             MemberId member,
@@ -97,6 +99,7 @@ public final class Outgoing {
         this.tap = instruments.tap();
         this.raft = instruments.raft();
         this.faults = instruments.faults().orElse(null);
+        this.isTestCluster = instruments.nemesis().isPresent();
         this.maxMessageBytes = maxMessageBytes;
         this.peerLimits = peerLimits;
         this.drops = drops;
@@ -147,7 +150,12 @@ public final class Outgoing {
         Envelope envelope = routed.toEnvelope();
         peers.sent(envelope);
         unflushed.add(envelope);
-        if (faults == null ? transport.enqueue(envelope) : enqueueWith(faults, routed, envelope)) {
+        if (isTestCluster) {
+            // The history needs every message before its response.
+            tap.observe(routed);
+        }
+        boolean isQueued = faults == null ? transport.enqueue(envelope) : enqueueWith(faults, routed, envelope);
+        if (isQueued && !isTestCluster) {
             tap.observe(routed);
         }
     }

@@ -7,6 +7,8 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.safety.SafetyChecker;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -14,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 final class ClusterView {
     /** Bounds the maps, because a message may name any member. */
     private static final int MAX_MEMBERS = 256;
+
+    /** Several rounds of an election among many members. */
+    private static final int MAX_CAPTURED = 64;
 
     private final RunClock clock;
     private long group = -1;
@@ -37,6 +43,9 @@ final class ClusterView {
 
     private final Map<MemberId, Campaign> campaigns = new HashMap<>();
     private final Map<MemberId, Long> lastSeenNanos = new TreeMap<>();
+
+    private final Deque<RoutedMessage> captured = new ArrayDeque<>();
+    private Predicate<RoutedMessage> isCaptured = any -> false;
 
     /**
      * The state of a leader. Only entries that the safety checker can read count.
@@ -110,6 +119,12 @@ final class ClusterView {
         if (routed.group() != group) {
             reset();
             group = routed.group();
+        }
+        if (message.getTerm() > 0 && !SafetyChecker.isUnchecked(message) && isCaptured.test(routed)) {
+            captured.add(routed);
+            if (captured.size() > MAX_CAPTURED) {
+                captured.remove();
+            }
         }
         MemberId from = new MemberId(routed.from());
         MemberId to = new MemberId(routed.to());
@@ -221,6 +236,16 @@ final class ClusterView {
                 .filter(campaigns::containsKey)
                 .map(campaigns::get)
                 .toList();
+    }
+
+    /** Discards the collected messages, and collects those that satisfy a condition from now on. */
+    synchronized void capture(Predicate<RoutedMessage> condition) {
+        isCaptured = condition;
+        captured.clear();
+    }
+
+    synchronized List<RoutedMessage> captured() {
+        return List.copyOf(captured);
     }
 
     /** Returns whether any member has campaigned or led since the last reset. */

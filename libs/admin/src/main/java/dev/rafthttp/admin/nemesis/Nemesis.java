@@ -7,8 +7,14 @@ import dev.rafthttp.admin.nemesis.Verdict.Outcome;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.admin.trace.MemberNames;
+import dev.rafthttp.admin.trace.TraceRecord.Applied;
+import dev.rafthttp.admin.trace.TraceRecord.Connected;
+import dev.rafthttp.admin.trace.TraceRecord.Sent;
+import dev.rafthttp.admin.trace.TraceRecord.Voters;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.safety.HistoryChecker;
+import dev.rafthttp.safety.HistoryChecker.Start;
 import dev.rafthttp.safety.SafetyProperty;
 import dev.rafthttp.safety.SafetyViolation;
 import java.io.IOException;
@@ -18,11 +24,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,9 +39,6 @@ import org.slf4j.LoggerFactory;
 public final class Nemesis {
     private static final Logger LOG = LoggerFactory.getLogger(Nemesis.class);
 
-    /** The trace ends this many messages after a violation, so that later ones cannot displace its evidence. */
-    private static final int MESSAGES_AFTER_VIOLATION = 50;
-
     private final FaultInjector faults;
     private final SafetyWatch safety;
     private final Roster.Membership membership;
@@ -45,14 +48,16 @@ public final class Nemesis {
     private final Nodes nodes = new Nodes();
     private final Findings findings = new Findings();
     private final Trace trace = new Trace();
-    private final AtomicLong messagesAfterViolation = new AtomicLong();
+    private final Recorder recorder;
 
     /** Held during a run, until its trace is written. */
     private final Lock running = new ReentrantLock();
 
     private volatile Consumer<String> progress = LOG::info;
-    private volatile boolean isTracing;
     private volatile boolean isFinishing;
+
+    /** Passes a message to the current node of its recipient. Present only in a test cluster. */
+    private volatile Optional<Consumer<RoutedMessage>> delivery = Optional.empty();
 
     // The seed and the steps of the last run. Guarded by the lock.
     private Optional<Long> seed = Optional.empty();
@@ -80,17 +85,26 @@ public final class Nemesis {
         this.clock = clock;
         this.traceDirectory = traceDirectory.toAbsolutePath();
         this.view = new ClusterView(clock);
+        this.recorder = new Recorder(trace, safety, findings);
         safety.setListener(new CheckerEvents());
-        faults.onFault((routed, action) -> {
-            if (isRecording()) {
-                trace.markFault(routed.message(), action.label());
-            }
-        });
+        faults.onFault(recorder::recordFault);
     }
 
     /** Starts keeping messages for the trace, which otherwise begins with the first run. */
     public void startTrace() {
-        isTracing = true;
+        recorder.start();
+    }
+
+    /**
+     * Checks the history of a test cluster's members, and enables the steps that need one. From now on, every message
+     * must be {@linkplain #observe observed} before it can arrive, and every {@linkplain #delivered delivery} too.
+     *
+     * @param delivery passes a message to whichever node its recipient has now, past the fault rules
+     */
+    public void enableHistory(Set<MemberId> members, Consumer<RoutedMessage> delivery) {
+        this.delivery = Optional.of(delivery);
+        safety.enableHistory(members);
+        startTrace();
     }
 
     /**
@@ -103,23 +117,45 @@ public final class Nemesis {
     /** Observes a message without blocking. Call before the safety checker, so that the trace has its evidence. */
     public void observe(RoutedMessage routed) {
         view.observe(routed);
-        if (findings.first().isPresent()) {
-            messagesAfterViolation.incrementAndGet();
-        } else {
-            messagesAfterViolation.set(0);
-        }
-        if (isRecording()) {
-            trace.add(routed, System.currentTimeMillis());
-        }
-    }
-
-    private boolean isRecording() {
-        return isTracing && messagesAfterViolation.get() <= MESSAGES_AFTER_VIOLATION;
+        recorder.record(new Sent(System.currentTimeMillis(), routed, Optional.empty()));
     }
 
     /** Records whether a member's node is connected. Does not block. */
     public void setRunning(MemberId member, boolean isRunning) {
-        nodes.setRunning(member, isRunning);
+        Optional<Start> start = nodes.setRunning(member, isRunning);
+        if (start.isPresent() && delivery.isPresent()) {
+            recorder.record(new Connected(System.currentTimeMillis(), member, start.get()));
+        }
+    }
+
+    /** Records a message that is about to be passed to its recipient's node. Does not block. */
+    public void delivered(RoutedMessage routed) {
+        recorder.recordDelivery(routed);
+    }
+
+    /** Records the voters that a member's node has stated. Does not block. */
+    public void statedVoters(MemberId member, Set<MemberId> voters) {
+        recorder.record(new Voters(System.currentTimeMillis(), member, Set.copyOf(voters)));
+    }
+
+    /**
+     * Checks what a member's node has applied; see {@link HistoryChecker#applied}. Does not block.
+     *
+     * @throws IllegalArgumentException if the digest is invalid, or this is not a test cluster
+     */
+    public void applied(MemberId member, long index, String digest) {
+        if (delivery.isEmpty()) {
+            throw new IllegalArgumentException("cannot check applied entries in a relay; use test-cluster");
+        }
+        recorder.record(new Applied(System.currentTimeMillis(), member, index, digest));
+    }
+
+    /** Returns the steps that this process can apply, with or without a way to restart nodes. */
+    public List<Step> availableSteps(boolean canRestart) {
+        return Stream.of(Step.values())
+                .filter(step -> step.needs() == Step.Needs.NETWORK
+                        || (delivery.isPresent() && (canRestart || step.needs() != Step.Needs.RESTARTS)))
+                .toList();
     }
 
     /** Announces one stop of a node: the next one, or the current one if it is not running. Others fail a run. */
@@ -142,9 +178,18 @@ public final class Nemesis {
      * cancels the run, which is then inconclusive, and the flag remains set.
      *
      * @param names the members' names
+     * @param control the test's way to restart nodes, if it has one
+     * @throws IllegalArgumentException if a step is not {@linkplain #availableSteps available}
      * @throws IllegalStateException if another run is in progress
      */
-    public Verdict run(NemesisOptions options, Map<MemberId, String> names) {
+    public Verdict run(NemesisOptions options, Map<MemberId, String> names, Optional<NodeControl> control) {
+        List<Step> available = availableSteps(control.isPresent());
+        for (Step step : options.steps()) {
+            if (!available.contains(step)) {
+                throw new IllegalArgumentException("cannot run step " + step.label() + ": it needs "
+                        + (delivery.isEmpty() ? "a test cluster, not a relay" : "functions to kill and start a node"));
+            }
+        }
         if (!running.tryLock()) {
             throw new IllegalStateException("the nemesis is already running");
         }
@@ -152,7 +197,7 @@ public final class Nemesis {
             Path file = newTraceFile();
             progress.accept("nemesis: seed " + options.seed() + "; unless the run passes, its trace will be " + file);
             startTrace();
-            Verdict verdict = execute(options, names, file);
+            Verdict verdict = execute(options, names, control, file);
             if (isCanceled()) {
                 // The caller may have died, so nobody else would show the report.
                 progress.accept("nemesis: " + verdict.report());
@@ -163,10 +208,10 @@ public final class Nemesis {
         }
     }
 
-    private Verdict execute(NemesisOptions options, Map<MemberId, String> names, Path file) {
+    private Verdict execute(NemesisOptions options, Map<MemberId, String> names, Optional<NodeControl> control, Path file) {
         Roster roster = new Roster(view, nodes, membership, names, options.timeout());
-        Supervisor supervisor = new Supervisor(names);
-        Run run = new Run(options, faults, view, roster, clock, supervisor);
+        Supervisor supervisor = new Supervisor(names, control);
+        Run run = new Run(options, faults, view, nodes, roster, clock, supervisor);
         long checkedBefore = checkedSince(0);
         seed = Optional.of(options.seed());
         try {
@@ -209,7 +254,8 @@ public final class Nemesis {
         return count < earlierCount ? count : count - earlierCount;
     }
 
-    private boolean isCanceled() {
+    /** Returns whether the run on this thread has to end. */
+    boolean isCanceled() {
         return isFinishing || Thread.currentThread().isInterrupted();
     }
 
@@ -226,7 +272,7 @@ public final class Nemesis {
             RunFailure failure, Optional<SafetyViolation> violation, Map<MemberId, String> names, Path file) {
         String report = report(String.valueOf(failure.getMessage()));
         try {
-            Path diagram = trace.write(file, names, report, violation);
+            Path diagram = trace.write(file, names, report, violation, delivery.isPresent());
             return new Verdict(
                     failure.outcome(),
                     report + "\ntrace: " + file + "\ndiagram: " + diagram,
@@ -250,15 +296,39 @@ public final class Nemesis {
         for (int i = 0; i < steps.size(); i++) {
             report.append("\n  ").append(i + 1).append(". ").append(steps.get(i));
         }
+        safety.historyReport().ifPresent(history -> report.append('\n').append(history.coverage()));
         return report.toString();
     }
 
     private final class Supervisor implements Run.Supervisor {
         private final Map<MemberId, String> names;
+        private final Optional<NodeControl> control;
         private Optional<SafetyViolation> violation = Optional.empty();
 
-        Supervisor(Map<MemberId, String> names) {
+        Supervisor(Map<MemberId, String> names, Optional<NodeControl> control) {
             this.names = names;
+            this.control = control;
+        }
+
+        @Override
+        public void deliver(RoutedMessage routed) {
+            delivery.orElseThrow().accept(routed);
+        }
+
+        @Override
+        public void control(NodeControl.Action action, List<String> members) throws RunFailure {
+            checkCanceled();
+            try {
+                control.orElseThrow().perform(action, members);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                checkCanceled();
+            } catch (Exception e) {
+                String problem = " " + String.join(", ", members) + ": " + Failures.brief(e);
+                throw action == NodeControl.Action.KILL
+                        ? RunFailure.inconclusive("the test failed to kill" + problem)
+                        : new RunFailure(Outcome.NODE_STOPPED, "the test failed to start" + problem);
+            }
         }
 
         @Override
@@ -268,6 +338,10 @@ public final class Nemesis {
                 findings.markReported(violation.get());
                 throw failureOf(violation.get(), names);
             }
+            checkCanceled();
+        }
+
+        private void checkCanceled() throws RunFailure {
             if (isCanceled()) {
                 throw RunFailure.inconclusive("the run was canceled, or the test ended during it");
             }

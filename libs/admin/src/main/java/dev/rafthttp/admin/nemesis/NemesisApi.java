@@ -1,12 +1,14 @@
 package dev.rafthttp.admin.nemesis;
 
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.JsonBody;
 import dev.rafthttp.admin.http.Rejections;
 import dev.rafthttp.admin.json.JsonFields;
-import dev.rafthttp.internal.http.ConnectionWatch;
+import dev.rafthttp.safety.HistoryChecker;
 import dev.rafthttp.safety.SafetyProperty;
 import java.util.Map;
 import java.util.Optional;
@@ -15,25 +17,26 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Serves {@code POST /v1/nemesis}, which responds when the run has ended, and the requests that say what a test
- * expects. Disconnecting cancels a run. Thread-safe.
+ * Serves {@code POST /v1/nemesis}, which starts a {@link RemoteRun}, and the requests that say what a test expects and
+ * what its nodes have applied. Thread-safe.
  */
 public final class NemesisApi {
     public static final String PATH = "/v1/nemesis";
     public static final String STOPS_PATH = PATH + "/expected-stops";
     public static final String IGNORED_PATH = PATH + "/ignored-properties";
+    public static final String RESUME_PATH = PATH + "/resume";
+    public static final String APPLIED_PATH = PATH + "/applied";
 
     private final Optional<Nemesis> nemesis;
     private final Supplier<Map<MemberId, String>> names;
     private final Function<String, MemberId> members;
-    private final Set<Thread> runs = ConcurrentHashMap.newKeySet();
+    private final Set<RemoteRun> runs = ConcurrentHashMap.newKeySet();
 
     /**
      * @param nemesis empty if this process cannot run one
@@ -60,6 +63,8 @@ public final class NemesisApi {
             case STOPS_PATH -> accept(request, response, callback, "member", members, nemesis.get()::expectStop);
             case IGNORED_PATH ->
                 accept(request, response, callback, "property", SafetyProperty::ofLabel, nemesis.get()::ignore);
+            case RESUME_PATH -> resume(request, response, callback);
+            case APPLIED_PATH -> checkApplied(request, response, callback);
             default -> start(request, response, callback);
         }
     }
@@ -82,40 +87,58 @@ public final class NemesisApi {
     }
 
     private void start(Request request, Response response, Callback callback) {
-        JsonBody.read(request, response, callback, "a JSON object such as {\"steps\": 10}", body -> {
-            NemesisOptions options = NemesisOptions.parse(body);
-            Thread thread = new Thread(() -> run(options, request, response, callback), "nemesis");
-            thread.setDaemon(true);
-            runs.add(thread);
-            thread.start();
+        JsonBody.read(request, response, callback, "a JSON object such as {\"seed\": 1}", body -> {
+            JsonFields fields = new JsonFields(body);
+            boolean restarts = fields.optional("restarts", "true or false", JsonFields.checked(text -> text, Set.of("true", "false")::contains))
+                    .filter("true"::equals)
+                    .isPresent();
+            fields.validate();
+            NemesisOptions options = NemesisOptions.parse(body, nemesis.orElseThrow().availableSteps(restarts));
+            RemoteRun run = new RemoteRun(nemesis.orElseThrow(), options, names.get(), restarts, runs::remove);
+            runs.add(run);
+            run.start(request, response, callback);
         });
     }
 
-    private void run(NemesisOptions options, Request request, Response response, Callback callback) {
-        ConnectionWatch watch = new ConnectionWatch(
-                request.getConnectionMetaData().getConnection().getEndPoint(), Thread.currentThread()::interrupt);
-        // The watch consumes inbound bytes, so the connection cannot be reused.
-        response.getHeaders().put(HttpHeader.CONNECTION, "close");
-        try {
-            Verdict verdict;
-            try {
-                watch.start();
-                verdict = nemesis.orElseThrow().run(options, names.get());
-            } finally {
-                watch.stop();
-                runs.remove(Thread.currentThread());
+    private void resume(Request request, Response response, Callback callback) {
+        JsonBody.read(request, response, callback, "a JSON object with the optional field \"error\"", body -> {
+            JsonFields fields = new JsonFields(body).only("error");
+            Optional<String> error = fields.optional("error", "a string", text -> text);
+            fields.validate();
+            for (RemoteRun run : runs) {
+                if (run.resume(error, request, response, callback)) {
+                    return;
+                }
             }
-            Json.respond(response, callback, HttpStatus.OK_200, verdict);
-        } catch (IllegalStateException e) {
-            Json.error(response, callback, HttpStatus.CONFLICT_409, e.getMessage());
-        } catch (RuntimeException | Error e) {
-            callback.failed(e);
-            throw e;
+            Json.error(response, callback, HttpStatus.CONFLICT_409, "no run of the nemesis is waiting for a command's result");
+        });
+    }
+
+    private void checkApplied(Request request, Response response, Callback callback) {
+        JsonBody.read(request, response, callback, "a JSON object with the field \"applied\"", body -> {
+            JsonFields fields = new JsonFields(body).only("applied");
+            fields.field("applied", "a list of objects", JsonElement::isJsonArray).stream()
+                    .flatMap(list -> list.getAsJsonArray().asList().stream())
+                    .flatMap(report -> fields.nested("applied[]", report).stream())
+                    .forEach(this::checkApplied);
+            fields.validate();
+            Json.respond(response, callback, HttpStatus.OK_200, new JsonObject());
+        });
+    }
+
+    /** An invalid report fails the request, but does not keep the others from being checked. */
+    private void checkApplied(JsonFields report) {
+        report.only("member", "index", "digest");
+        Optional<MemberId> member = report.required("member", "the name of a member", members);
+        Optional<Long> index = report.required("index", "an unsigned 64-bit integer", Long::parseUnsignedLong);
+        Optional<String> digest = report.required("digest", "a string", HistoryChecker::validDigest);
+        if (member.isPresent() && index.isPresent() && digest.isPresent()) {
+            nemesis.orElseThrow().applied(member.get(), index.get(), digest.get());
         }
     }
 
     /** Cancels the run in progress, if any. */
     public void close() {
-        runs.forEach(Thread::interrupt);
+        runs.forEach(RemoteRun::cancel);
     }
 }

@@ -22,9 +22,6 @@ import java.util.concurrent.ThreadLocalRandom;
  * @param timeout the longest wait, and the time within which the cluster must recover from a step
  */
 public record NemesisOptions(long seed, List<Step> steps, Duration timeout) {
-    /** Enough to use every kind of step. */
-    public static final int DEFAULT_STEPS = 10;
-
     /** Many election timeouts, and enough for hashicorp/raft's backoff of 10 s after failed appends. */
     public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
 
@@ -50,13 +47,13 @@ public record NemesisOptions(long seed, List<Step> steps, Duration timeout) {
         return timeout.compareTo(Duration.ZERO) > 0 && timeout.compareTo(MAX_TIMEOUT) <= 0;
     }
 
-    /** Lets the seed choose the steps. Every step is used once before any is repeated. */
-    public static NemesisOptions shuffled(long seed, int count, Duration timeout) {
+    /** Lets the seed choose the steps. Every available step is used once before any is repeated. */
+    public static NemesisOptions shuffled(long seed, List<Step> available, int count, Duration timeout) {
         checkCount(count);
         Random random = new Random(new SplittableRandom(seed).nextLong());
         List<Step> steps = new ArrayList<>();
         while (steps.size() < count) {
-            List<Step> round = new ArrayList<>(List.of(Step.values()));
+            List<Step> round = new ArrayList<>(available);
             // The first step stays in place, because it measures the election timeout.
             Collections.shuffle(round.subList(1, round.size()), random);
             steps.addAll(round);
@@ -65,12 +62,13 @@ public record NemesisOptions(long seed, List<Step> steps, Duration timeout) {
     }
 
     /**
-     * Parses the body of {@code POST /v1/nemesis}. Without a seed, a short random one is used.
+     * Parses the body of {@code POST /v1/nemesis}. Without a seed, a short random one is used. Without steps, each
+     * available one is used once.
      *
      * @throws IllegalArgumentException if the body is invalid; the message lists all errors
      */
-    public static NemesisOptions parse(JsonObject json) {
-        JsonFields fields = new JsonFields(json).only("seed", "steps", "timeout");
+    public static NemesisOptions parse(JsonObject json, List<Step> available) {
+        JsonFields fields = new JsonFields(json).only("seed", "steps", "timeout", "restarts");
         long seed = fields.optional("seed", "an integer", Long::valueOf)
                 .orElseGet(() -> ThreadLocalRandom.current().nextLong(1, 1_000_000));
         Duration timeout = fields.optional(
@@ -87,8 +85,8 @@ public record NemesisOptions(long seed, List<Step> steps, Duration timeout) {
                         "steps",
                         "an integer from 1 to " + MAX_STEPS + ", or a list of names",
                         checked(Integer::valueOf, steps -> steps >= 1 && steps <= MAX_STEPS))
-                .orElse(DEFAULT_STEPS);
+                .orElse(available.size());
         fields.validate();
-        return shuffled(seed, count, timeout);
+        return shuffled(seed, available, count, timeout);
     }
 }

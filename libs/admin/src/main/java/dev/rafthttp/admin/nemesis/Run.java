@@ -4,8 +4,10 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.faults.FaultAction;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultRule;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.nemesis.ClusterView.Campaign;
 import dev.rafthttp.admin.nemesis.ClusterView.Leader;
+import dev.rafthttp.admin.nemesis.Nodes.Restart;
 import dev.rafthttp.admin.nemesis.Recovery.Obstacle;
 import dev.rafthttp.admin.nemesis.Verdict.Outcome;
 import java.time.Duration;
@@ -32,6 +34,7 @@ final class Run {
     private final NemesisOptions options;
     private final FaultInjector faults;
     private final ClusterView view;
+    private final Nodes nodes;
     private final Roster roster;
     private final RunClock clock;
     private final Supervisor supervisor;
@@ -51,6 +54,9 @@ final class Run {
     /** The other members of its group at that time, including stopped ones. */
     private List<MemberId> peers = List.of();
 
+    /** The members that have been killed, and not yet started. */
+    private List<MemberId> down = List.of();
+
     /** The owner of a run. */
     interface Supervisor {
         /** Throws if the run must end now. */
@@ -59,18 +65,26 @@ final class Run {
         void stepBegan(String description);
 
         void healed();
+
+        /** Passes a message to its recipient's current node. */
+        void deliver(RoutedMessage routed);
+
+        /** Has the test kill or start nodes. */
+        void control(NodeControl.Action action, List<String> members) throws RunFailure;
     }
 
     Run(
             NemesisOptions options,
             FaultInjector faults,
             ClusterView view,
+            Nodes nodes,
             Roster roster,
             RunClock clock,
             Supervisor supervisor) {
         this.options = options;
         this.faults = faults;
         this.view = view;
+        this.nodes = nodes;
         this.roster = roster;
         this.clock = clock;
         this.supervisor = supervisor;
@@ -94,10 +108,27 @@ final class Run {
             }
         } finally {
             heal();
+            startKilledNodes();
         }
         if (!hasReachedAnyGoal) {
             throw RunFailure.inconclusive("no step reached its goal");
         }
+    }
+
+    /** Leaves the test its nodes running, even if the run has failed during a restart. */
+    private void startKilledNodes() {
+        nodes.endRestarts();
+        if (!down.isEmpty()) {
+            try {
+                supervisor.control(NodeControl.Action.START, namesOf(down));
+            } catch (RunFailure e) {
+                amend("; " + String.join(", ", namesOf(down)) + " not started again (" + e.getMessage() + ")");
+            }
+        }
+    }
+
+    private List<String> namesOf(List<MemberId> members) {
+        return members.stream().map(roster::name).toList();
     }
 
     private void apply(Step next, SplittableRandom choices) throws RunFailure {
@@ -135,6 +166,7 @@ final class Run {
 
     private void heal() {
         setRules();
+        view.capture(any -> false);
         supervisor.healed();
         release();
     }
@@ -212,6 +244,11 @@ final class Run {
         return followers().get(random.nextInt(followers().size()));
     }
 
+    /** Returns the members without the given ones. */
+    List<MemberId> others(MemberId... excluded) {
+        return members().stream().filter(member -> !List.of(excluded).contains(member)).toList();
+    }
+
     Leader currentLeader() {
         return view.leader().orElseGet(this::initial);
     }
@@ -237,6 +274,10 @@ final class Run {
         view.forgetActivity();
     }
 
+    void setRules(List<FaultRule> rules) {
+        setRules(rules.toArray(FaultRule[]::new));
+    }
+
     /** Replaces all rules with those that isolate a member, followed by the given ones. */
     void isolate(MemberId member, FaultRule... others) {
         FaultRule drop = FaultRule.of(FaultAction.DROP);
@@ -248,6 +289,66 @@ final class Run {
     void release() {
         view.forgetActivity();
         faults.releaseDelayed();
+    }
+
+    /** Starts collecting the messages that satisfy a condition, instead of those collected so far. */
+    void capture(Predicate<RoutedMessage> condition) {
+        view.capture(condition);
+    }
+
+    /** Returns the latest collected messages, oldest first. They include those that a rule has dropped. */
+    List<RoutedMessage> captured() {
+        return view.captured();
+    }
+
+    /** Waits for the next message that satisfies a condition. Returns empty on timeout. */
+    Optional<RoutedMessage> awaitMessage(Predicate<RoutedMessage> condition, double electionTimeouts) throws RunFailure {
+        capture(condition);
+        await(() -> !captured().isEmpty(), electionTimeouts);
+        Optional<RoutedMessage> first = captured().stream().findFirst();
+        capture(any -> false);
+        return first;
+    }
+
+    /** Delivers a message despite the rules, even if its recipient has restarted since, as a retried call would be. */
+    void deliver(RoutedMessage routed) {
+        supervisor.deliver(routed);
+    }
+
+    /** Kills nodes, and waits until their sessions have ended. Leaves out those that the test has stopped. */
+    void kill(List<MemberId> members) throws RunFailure {
+        // A node that has crashed must fail the run, and not be started again.
+        await(() -> members.stream().filter(roster::isRequired).allMatch(roster::isRunning), options.timeout());
+        List<MemberId> running = members.stream().filter(roster::isRunning).toList();
+        running.forEach(member -> nodes.setRestart(member, Restart.KILLING));
+        supervisor.control(NodeControl.Action.KILL, namesOf(running));
+        down = running;
+        if (!await(() -> running.stream().noneMatch(roster::isRunning), options.timeout())) {
+            down = running.stream().filter(member -> !roster.isRunning(member)).toList();
+            throw RunFailure.inconclusive("a session is still open " + options.timeout().toMillis()
+                    + " ms after the test killed " + String.join(", ", namesOf(running))
+                    + "; killing a node must also close its client");
+        }
+    }
+
+    /** Starts the killed nodes, and waits until they have connected. */
+    void start() throws RunFailure {
+        List<MemberId> starting = down;
+        down = List.of();
+        starting.forEach(member -> nodes.setRestart(member, Restart.STARTING));
+        view.forgetActivity();
+        supervisor.control(NodeControl.Action.START, namesOf(starting));
+        if (!await(() -> nodes.starting().isEmpty(), options.timeout())) {
+            throw new RunFailure(
+                    Outcome.NODE_STOPPED,
+                    "node " + roster.name(nodes.starting().stream().findFirst().orElse(starting.get(0)))
+                            + " did not connect within " + options.timeout().toMillis() + " ms of its restart");
+        }
+    }
+
+    /** Waits until each member has campaigned since the last change of the rules. Returns false on timeout. */
+    boolean awaitCampaigns(List<MemberId> members, double electionTimeouts) throws RunFailure {
+        return await(() -> campaignsOf(members).size() == members.size(), electionTimeouts);
     }
 
     /**

@@ -1,20 +1,34 @@
 package dev.rafthttp.admin.nemesis;
 
 import static dev.rafthttp.raftpb.MessageType.MsgApp;
+import static dev.rafthttp.raftpb.MessageType.MsgAppResp;
+import static dev.rafthttp.raftpb.MessageType.MsgHeartbeat;
+import static dev.rafthttp.raftpb.MessageType.MsgHeartbeatResp;
 import static dev.rafthttp.raftpb.MessageType.MsgPreVote;
 import static dev.rafthttp.raftpb.MessageType.MsgPreVoteResp;
+import static dev.rafthttp.raftpb.MessageType.MsgSnap;
 import static dev.rafthttp.raftpb.MessageType.MsgVote;
+import static dev.rafthttp.raftpb.MessageType.MsgVoteResp;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.faults.FaultAction;
 import dev.rafthttp.admin.faults.FaultRule;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.nemesis.ClusterView.Campaign;
+import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -132,7 +146,7 @@ public enum Step {
                     }
                 }
             }
-            run.setRules(rules.toArray(FaultRule[]::new));
+            run.setRules(rules);
             run.goal(!far.isEmpty(), "too few members are running");
             run.pause(3);
         }
@@ -193,7 +207,8 @@ public enum Step {
             run.note("lose, duplicate and delay messages, then isolate leader %s", run.leader());
             FaultRule[] rules = {
                 drop().withProbability(0.1),
-                FaultRule.of(FaultAction.DUPLICATE).withProbability(0.3),
+                // A leader would append a forwarded proposal twice, and adapters forward other requests too.
+                FaultRule.of(FaultAction.DUPLICATE, MsgApp, MsgAppResp, MsgHeartbeat, MsgHeartbeatResp, MsgVote, MsgVoteResp, MsgPreVote, MsgPreVoteResp).withProbability(0.3),
                 FaultRule.of(FaultAction.DELAY).withProbability(0.3).withDelay(Duration.ofMillis(1), run.time(0.25))
             };
             run.setRules(rules);
@@ -201,18 +216,260 @@ public enum Step {
             run.isolate(run.leader(), rules);
             run.goal(run.awaitNewLeader(ELECTION), "no other leader was elected");
         }
+    },
+
+    /** A candidate receives the votes of an earlier term, and none of its current one. */
+    LATE_VOTES {
+        @Override
+        void apply(Run run) throws RunFailure {
+            run.note("isolate leader %s, and hold a candidate's votes until it has begun a later term", run.leader());
+            run.isolate(run.leader(), hold(MsgVoteResp));
+            run.capture(is(MsgVoteResp));
+            run.await(() -> winningVote(run).isPresent(), ELECTION);
+            RoutedMessage vote = winningVote(run).orElse(null);
+            if (vote == null) {
+                run.goal(false, "no candidate was granted enough votes");
+                return;
+            }
+            MemberId candidate = new MemberId(vote.to());
+            Stream<FaultRule> rivals = run.others(candidate).stream().map(drop(MsgPreVote)::from);
+            run.isolate(run.leader(), Stream.concat(Stream.of(drop(MsgVote)), rivals).toArray(FaultRule[]::new));
+            run.goal(
+                    run.awaitMessage(is(MsgVote).and(from(candidate)).and(after(vote.message().getTerm())), ELECTION).isPresent(),
+                    "it began no later term");
+            run.release();
+            run.awaitNewLeader(0.5);
+        }
+
+        /** Returns one of the captured votes that together would elect a candidate. */
+        private Optional<RoutedMessage> winningVote(Run run) {
+            return run.captured().stream()
+                    .collect(Collectors.groupingBy(vote -> List.of(vote.to(), vote.message().getTerm())))
+                    .values()
+                    .stream()
+                    .filter(votes -> votes.stream().map(RoutedMessage::from).distinct().count() >= run.members().size() / 2)
+                    .map(votes -> votes.get(0))
+                    .findAny();
+        }
+    },
+
+    /** A follower receives an earlier append of the same term again, and must keep the entries that follow it. */
+    REPEATED_APPEND(Needs.TEST_CLUSTER) {
+        @Override
+        void apply(Run run) throws RunFailure {
+            MemberId follower = run.anyFollower();
+            run.note("deliver an earlier append to %s again, and send it no other until it campaigns", follower);
+            RoutedMessage append = run.awaitMessage(
+                            is(MsgApp).and(to(follower)).and(each -> each.message().getEntriesCount() > 0), ELECTION)
+                    .orElse(null);
+            if (append == null) {
+                run.goal(false, "it was sent no entry");
+                return;
+            }
+            long last = append.message().getIndex() + append.message().getEntriesCount();
+            run.goal(
+                    run.awaitLeader(
+                            leader -> Math.min(leader.commit(), leader.matched().getOrDefault(follower, 0L)) > last,
+                            ELECTION),
+                    "it acknowledged no later entry");
+            run.isolate(run.leader(), dropReplication().to(follower), drop(MsgVote, MsgPreVote).from(follower));
+            // Let the appends in flight arrive first.
+            run.pause(0.25);
+            run.deliver(append);
+            // A pre-vote for the next term may predate the acknowledgements, so it proves nothing about the log. The
+            // others hold an election, which raises the follower's term.
+            long term = append.message().getTerm();
+            Predicate<RoutedMessage> revealsLog = is(MsgVote).or(is(MsgPreVote).and(after(term + 1)));
+            run.goal(run.awaitMessage(from(follower).and(revealsLog), ELECTION).isPresent(), "it did not campaign");
+        }
+    },
+
+    /** A leader wins the next term too, and replicates entries of the earlier one, as in figure 8 of the Raft paper. */
+    REELECTED_LEADER {
+        /** Twice what many libraries send in one message. */
+        private static final int BACKLOG = 128;
+
+        @Override
+        void apply(Run run) throws RunFailure {
+            MemberId leader = run.leader();
+            long term = run.currentLeader().term();
+            run.note("drop the appends of leader %s, then let only it win the next election", leader);
+            run.setRules(drop(MsgApp, MsgVote, MsgPreVote));
+            run.await(() -> run.currentLeader().lastIndex() - run.currentLeader().commit() >= BACKLOG, 4);
+            // It steps down when it misses its followers, or sees their later term.
+            run.setRules(dropReplication(), drop(MsgVoteResp));
+            run.goal(run.awaitCampaigns(List.of(leader), ELECTION), "it did not step down");
+            List<FaultRule> rules = new ArrayList<>();
+            run.followers().stream().map(drop(MsgVote, MsgPreVote)::from).forEach(rules::add);
+            // An entry that all members have may be committed in any term.
+            rules.add(drop(MsgApp).to(run.anyFollower()));
+            run.setRules(rules);
+            run.capture(is(MsgApp).and(after(term)).and(each -> endsInEarlierTerm(each.message())));
+            run.goal(
+                    run.awaitLeader(next -> next.id().equals(leader) && next.term() > term && next.hasCommitted(), ELECTION),
+                    "it was not elected again");
+            run.goal(!run.captured().isEmpty(), "its uncommitted entries fit in one message");
+        }
+
+        private boolean endsInEarlierTerm(Message append) {
+            int count = append.getEntriesCount();
+            return count > 0 && append.getEntries(count - 1).getTerm() < append.getTerm();
+        }
+    },
+
+    /** A follower is killed as it acknowledges entries. Its next vote request shows what it had stored. */
+    RESTARTED_FOLLOWER(Needs.RESTARTS) {
+        @Override
+        void apply(Run run) throws RunFailure {
+            MemberId follower = run.anyFollower();
+            run.note("kill %s as it acknowledges, and restart it in isolation", follower);
+            awaitNewAcknowledgement(run, follower);
+            run.kill(List.of(follower));
+            run.isolate(follower);
+            run.start();
+            run.goal(run.awaitCampaigns(List.of(follower), ELECTION), "it did not campaign");
+        }
+    },
+
+    /** A member is killed as it votes. After its restart, it receives another candidate's request for the same term. */
+    RESTARTED_VOTER(Needs.RESTARTS) {
+        @Override
+        void apply(Run run) throws RunFailure {
+            MemberId voter = run.anyFollower();
+            run.note("restart %s between the vote requests of two candidates for one term", voter);
+            List<RoutedMessage> requests = collectRivalRequests(run, voter);
+            if (requests.isEmpty() || !requestVote(run, requests.get(0), is(MsgVoteResp))) {
+                run.goal(false, requests.isEmpty() ? "no two members competed" : "it did not vote");
+                return;
+            }
+            run.kill(List.of(voter));
+            run.start();
+            run.goal(
+                    requestVote(run, requests.get(1), each -> each.message().getType() == MsgVoteResp),
+                    "it did not respond to the second request");
+        }
+
+        /** Returns the requests of two candidates that the voter may each grant, or none. */
+        private List<RoutedMessage> collectRivalRequests(Run run, MemberId voter) throws RunFailure {
+            MemberId leader = run.leader();
+            MemberId rival = run.others(leader, voter).stream().findFirst().orElse(null);
+            if (rival == null) {
+                return List.of();
+            }
+            // No log may be ahead of either candidate's.
+            List<MemberId> rest = run.others(leader, rival);
+            run.setRules(rest.stream().map(drop(MsgApp)::to).toList());
+            run.pause(0.25);
+            List<FaultRule> rules = new ArrayList<>(List.of(
+                    dropReplication(), drop(MsgVote, MsgVoteResp), drop().from(leader).to(rival), drop().from(rival).to(leader)));
+            rest.stream().map(drop(MsgPreVote)::from).forEach(rules::add);
+            run.setRules(rules);
+            run.capture(is(MsgVote).and(from(voter).or(to(voter).and(from(leader).or(from(rival))))));
+            // Not every leader steps down by itself.
+            run.kill(List.of(leader));
+            run.start();
+            BooleanSupplier voterCampaigns = () -> run.captured().stream().anyMatch(from(voter));
+            run.await(() -> voterCampaigns.getAsBoolean() || !rivalRequests(run, voter).isEmpty(), ELECTION);
+            if (voterCampaigns.getAsBoolean()) {
+                // Without pre-votes, its term would rise as fast as theirs.
+                run.kill(List.of(voter));
+                run.await(() -> !rivalRequests(run, voter).isEmpty(), ELECTION);
+                run.start();
+            }
+            return rivalRequests(run, voter);
+        }
+
+        private List<RoutedMessage> rivalRequests(Run run, MemberId voter) {
+            NavigableMap<Long, Map<Long, RoutedMessage>> byTerm = new TreeMap<>(Comparator.reverseOrder());
+            for (RoutedMessage request : run.captured()) {
+                byTerm.computeIfAbsent(request.message().getTerm(), any -> new TreeMap<>()).put(request.from(), request);
+            }
+            return byTerm.values().stream()
+                    .takeWhile(bySender -> !bySender.containsKey(voter.value()))
+                    .filter(bySender -> bySender.size() == 2)
+                    .findFirst()
+                    .map(bySender -> List.copyOf(bySender.values()))
+                    .orElse(List.of());
+        }
+
+        /** Repeats a request until it has a response, because a member may ignore it for an election timeout. */
+        private boolean requestVote(Run run, RoutedMessage request, Predicate<RoutedMessage> response) throws RunFailure {
+            run.capture(response.and(each -> each.from() == request.to() && each.to() == request.from()));
+            for (int attempt = 0; attempt < 12 && run.captured().isEmpty(); attempt++) {
+                run.deliver(request);
+                run.await(() -> !run.captured().isEmpty(), 0.25);
+            }
+            return !run.captured().isEmpty();
+        }
+    },
+
+    /** The leader is killed while only one follower has its latest entries, and returns at once. */
+    RESTARTED_LEADER(Needs.RESTARTS) {
+        @Override
+        void apply(Run run) throws RunFailure {
+            MemberId ahead = run.anyFollower();
+            run.note("restart leader %s while only %s has its latest entries", run.leader(), ahead);
+            run.setRules(run.others(ahead).stream().map(drop(MsgApp)::to).toList());
+            awaitNewAcknowledgement(run, ahead);
+            run.kill(List.of(run.leader()));
+            run.start();
+        }
+    },
+
+    /** All nodes are killed together, so only stored data remains. Their vote requests show what that is. */
+    RESTARTED_CLUSTER(Needs.RESTARTS) {
+        @Override
+        void apply(Run run) throws RunFailure {
+            run.note("kill all nodes, and restart each in isolation");
+            long commit = run.currentLeader().commit();
+            run.goal(run.awaitLeader(leader -> leader.commit() > commit, ELECTION), "no entry was committed");
+            run.kill(run.members());
+            run.setRules(drop());
+            run.start();
+            // The leader may resume its term, as in openraft.
+            run.goal(run.awaitCampaigns(run.followers(), ELECTION), "not every follower campaigned");
+        }
     };
+
+    /** What a step must be able to do. Each includes the previous ones. */
+    enum Needs {
+        /** Apply fault rules, which a relay can too. */
+        NETWORK,
+        /** Deliver a message to a node. */
+        TEST_CLUSTER,
+        /** Kill and start nodes. */
+        RESTARTS
+    }
 
     /** Enough election timeouts for several split votes in a row. */
     private static final int ELECTION = 8;
 
+    private final Needs needs;
+
+    Step() {
+        this(Needs.NETWORK);
+    }
+
+    Step(Needs needs) {
+        this.needs = needs;
+    }
+
+    Needs needs() {
+        return needs;
+    }
+
     abstract void apply(Run run) throws RunFailure;
+
+    private static void awaitNewAcknowledgement(Run run, MemberId follower) throws RunFailure {
+        long sent = run.currentLeader().lastIndex();
+        run.goal(
+                run.awaitLeader(leader -> leader.matched().getOrDefault(follower, 0L) > sent, ELECTION),
+                "no new entry was acknowledged");
+    }
 
     /** Isolates a member, and drops all vote requests but a candidate's, until it leads or has been rejected. */
     private static void campaignAlone(Run run, MemberId candidate, MemberId isolated) throws RunFailure {
-        List<MemberId> others = run.members().stream()
-                .filter(each -> !each.equals(candidate) && !each.equals(isolated))
-                .toList();
+        List<MemberId> others = run.others(candidate, isolated);
         run.isolate(
                 isolated, others.stream().map(drop(MsgVote, MsgPreVote)::from).toArray(FaultRule[]::new));
         long term = run.currentLeader().term();
@@ -227,6 +484,27 @@ public enum Step {
 
     private static FaultRule drop(MessageType... types) {
         return FaultRule.of(FaultAction.DROP, types);
+    }
+
+    private static FaultRule dropReplication() {
+        return drop(MsgApp, MsgHeartbeat, MsgSnap);
+    }
+
+    /** Matches the messages of a type, except rejections. */
+    private static Predicate<RoutedMessage> is(MessageType type) {
+        return routed -> routed.message().getType() == type && !routed.message().getReject();
+    }
+
+    private static Predicate<RoutedMessage> from(MemberId sender) {
+        return routed -> routed.from() == sender.value();
+    }
+
+    private static Predicate<RoutedMessage> to(MemberId receiver) {
+        return routed -> routed.to() == receiver.value();
+    }
+
+    private static Predicate<RoutedMessage> after(long term) {
+        return routed -> routed.message().getTerm() > term;
     }
 
     /** Keeps messages until the run releases them. */

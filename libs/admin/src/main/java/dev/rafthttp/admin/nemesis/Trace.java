@@ -1,15 +1,16 @@
 package dev.rafthttp.admin.nemesis;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.trace.Diagram;
 import dev.rafthttp.admin.trace.TraceRecord;
+import dev.rafthttp.admin.trace.TraceRecord.Delivered;
 import dev.rafthttp.admin.trace.TraceRecord.Header;
 import dev.rafthttp.admin.trace.TraceRecord.Sent;
 import dev.rafthttp.admin.trace.TraceRecord.StepChange;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.safety.HistoryChecker;
 import dev.rafthttp.safety.SafetyViolation;
 import java.io.BufferedWriter;
 import java.io.FileWriter;
@@ -26,32 +27,39 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Queue;
 
-/** The most recent messages, faults and steps, kept in memory so that a run that passes leaves no file. Thread-safe. */
+/** The most recent events, faults and steps, kept in memory so that a run that passes leaves no file. Thread-safe. */
 final class Trace {
-    /** Outside the memory budget. The default heap allows about 200,000 small messages. */
-    private static final long MAX_BYTES = Math.min(128 << 20, MemoryBudget.HEAP_BYTES / 16);
+    /** Outside the memory budget. The default heap allows about 200,000 small messages with their deliveries. */
+    private static final long MAX_BYTES = Math.min(256 << 20, MemoryBudget.HEAP_BYTES / 8);
 
-    /** The heap size of an event, its record, its route and its slot in the queue. */
-    private static final int EVENT_BYTES = 112;
+    /** The heap size of an item, its record, its route and its slot in the queue. */
+    private static final int ITEM_BYTES = 112;
 
     private final long maxBytes;
-    private final Queue<Event> events = new ArrayDeque<>();
+    private final Queue<Item> items = new ArrayDeque<>();
     private long bytes;
     private boolean isInStep;
+
+    /** The number of events up to the newest one, including those that were evicted or skipped. */
+    private long recorded;
+
+    /** The number of events that were skipped since then. */
+    private long skipped;
 
     /** The beginning of the step that was in progress at the oldest event. */
     private Optional<StepChange> initialStep = Optional.empty();
 
-    private sealed interface Event {
+    private sealed interface Item {
         long bytes();
     }
 
-    private record Line(TraceRecord record, long bytes) implements Event {}
+    private record Line(TraceRecord record, long bytes) implements Item {}
 
     /** Counts the size of its message again, because it may outlive the message's line. */
-    private record Fault(Message message, String action, long bytes) implements Event {}
+    private record Fault(Message message, String action, long bytes) implements Item {}
 
     Trace() {
         this(MAX_BYTES);
@@ -61,45 +69,63 @@ final class Trace {
         this.maxBytes = maxBytes;
     }
 
-    void add(RoutedMessage routed, long epochMillis) {
-        append(new Line(
-                new Sent(epochMillis, routed, Optional.empty()),
-                EVENT_BYTES + MessageSize.heapBytes(routed.message())));
+    synchronized void add(TraceRecord.Event event) {
+        recorded += skipped + 1;
+        skipped = 0;
+        append(new Line(event, ITEM_BYTES + contentBytes(event)));
+    }
+
+    private static long contentBytes(TraceRecord.Event event) {
+        if (event instanceof Sent sent) {
+            return MessageSize.heapBytes(sent.routed().message());
+        }
+        if (event instanceof Delivered delivered) {
+            return MessageSize.heapBytes(delivered.routed().message());
+        }
+        // A digest is the largest of the rest.
+        return HistoryChecker.MAX_DIGEST_LENGTH;
+    }
+
+    /** Counts an event without keeping it, so that the trace is known to have a gap if another event is added. */
+    synchronized void skip() {
+        skipped++;
     }
 
     /** Records a fault, before or after the same message object is added. Equal messages are unaffected. */
     void markFault(Message message, String action) {
-        append(new Fault(message, action, EVENT_BYTES + MessageSize.heapBytes(message)));
+        append(new Fault(message, action, ITEM_BYTES + MessageSize.heapBytes(message)));
     }
 
     synchronized void beginStep(String description, long epochMillis) {
         isInStep = true;
         append(new Line(
-                new StepChange(epochMillis, Optional.of(description)), EVENT_BYTES + 2L * description.length()));
+                new StepChange(epochMillis, Optional.of(description)), ITEM_BYTES + 2L * description.length()));
     }
 
     /** Ends the current step, if there is one. */
     synchronized void endStep(long epochMillis) {
         if (isInStep) {
             isInStep = false;
-            append(new Line(new StepChange(epochMillis, Optional.empty()), EVENT_BYTES));
+            append(new Line(new StepChange(epochMillis, Optional.empty()), ITEM_BYTES));
         }
     }
 
     /** Forgets everything except a step that is in progress. */
     synchronized void clear() {
         shrinkTo(0);
+        recorded = 0;
+        skipped = 0;
     }
 
-    private synchronized void append(Event event) {
-        events.add(event);
-        bytes += event.bytes();
+    private synchronized void append(Item item) {
+        items.add(item);
+        bytes += item.bytes();
         shrinkTo(maxBytes);
     }
 
     private void shrinkTo(long limit) {
         while (bytes > limit) {
-            Event oldest = events.remove();
+            Item oldest = items.remove();
             bytes -= oldest.bytes();
             if (oldest instanceof Line line && line.record instanceof StepChange change) {
                 initialStep = change.step().map(any -> change);
@@ -111,11 +137,12 @@ final class Trace {
      * Writes the trace, and then its diagram beside it. Each file appears atomically, and only its owner can read it.
      * Works on an interrupted thread.
      *
+     * @param isHistory whether deliveries and restarts were recorded
      * @return the diagram
      */
-    Path write(Path file, Map<MemberId, String> names, String report, Optional<SafetyViolation> violation)
+    Path write(Path file, Map<MemberId, String> names, String report, Optional<SafetyViolation> violation, boolean isHistory)
             throws IOException {
-        List<TraceRecord> records = records(new Header(names, report));
+        List<TraceRecord> records = records(names, report, isHistory);
         writeLines(file, records.stream().map(TraceRecord::toJson).iterator());
         Diagram diagram = new Diagram();
         violation.ifPresent(diagram::highlight);
@@ -125,21 +152,22 @@ final class Trace {
         return page;
     }
 
-    private List<TraceRecord> records(Header header) {
-        List<TraceRecord> records = new ArrayList<>(List.of(header));
-        List<Event> all;
+    private List<TraceRecord> records(Map<MemberId, String> names, String report, boolean isHistory) {
+        List<TraceRecord> records = new ArrayList<>();
+        List<Item> all;
         synchronized (this) {
+            records.add(new Header(names, report, isHistory ? OptionalLong.of(recorded) : OptionalLong.empty()));
             initialStep.ifPresent(records::add);
-            all = List.copyOf(events);
+            all = List.copyOf(items);
         }
         IdentityHashMap<Message, String> faults = new IdentityHashMap<>();
-        for (Event event : all) {
-            if (event instanceof Fault fault) {
+        for (Item item : all) {
+            if (item instanceof Fault fault) {
                 faults.put(fault.message, fault.action);
             }
         }
-        for (Event event : all) {
-            if (event instanceof Line line) {
+        for (Item item : all) {
+            if (item instanceof Line line) {
                 records.add(
                         line.record instanceof Sent sent
                                 ? new Sent(

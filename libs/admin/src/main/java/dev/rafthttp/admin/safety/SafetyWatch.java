@@ -1,23 +1,30 @@
 package dev.rafthttp.admin.safety;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.Rejections;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.metrics.Collectors;
+import dev.rafthttp.admin.trace.TraceRecord;
 import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.safety.HistoryChecker;
+import dev.rafthttp.safety.HistoryReport;
 import dev.rafthttp.safety.SafetyChecker;
 import dev.rafthttp.safety.SafetyProperty;
 import dev.rafthttp.safety.SafetyReport;
 import dev.rafthttp.safety.SafetyViolation;
 import io.prometheus.metrics.model.registry.Collector;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Request;
@@ -40,11 +47,18 @@ public final class SafetyWatch {
      */
     private static final int ENTRIES = (int) Math.min(SafetyChecker.DEFAULT_ENTRIES, MemoryBudget.HEAP_BYTES >> 8);
 
+    /** As many as each checker retains. */
+    private static final int MAX_VIOLATIONS = 100;
+
     /** Empty if safety checking is disabled. */
     private final Optional<SafetyChecker> checker;
 
     private final EventLog.Buffer events;
     private final Map<SafetyProperty, LongAdder> counts = new EnumMap<>(SafetyProperty.class);
+
+    // Set only in a test cluster.
+    private volatile Set<MemberId> members = Set.of();
+    private volatile Optional<HistoryChecker> history = Optional.empty();
 
     private volatile Listener listener = new Listener() {};
 
@@ -79,6 +93,25 @@ public final class SafetyWatch {
         }
     }
 
+    /** Also checks the history of these members, all of which must then be passed to {@link #observeHistory}. */
+    public void enableHistory(Set<MemberId> all) {
+        members = Set.copyOf(all);
+        history = Optional.of(new HistoryChecker(members, this::violated));
+    }
+
+    /** Checks an event without blocking, if the history is checked. */
+    public void observeHistory(TraceRecord.Event event) {
+        history.ifPresent(event::passTo);
+        if (event instanceof TraceRecord.Connected connected) {
+            checker.ifPresent(messages -> messages.restarted(connected.member()));
+        }
+    }
+
+    /** Returns the results of the history checks, if they are enabled. */
+    public Optional<HistoryReport> historyReport() {
+        return history.map(HistoryChecker::report);
+    }
+
     public void setListener(Listener listener) {
         this.listener = listener;
     }
@@ -86,6 +119,7 @@ public final class SafetyWatch {
     /** Forgets all messages and violations, for members that start over with the same IDs. */
     public void reset() {
         checker.ifPresent(SafetyChecker::forget);
+        history.ifPresent(any -> enableHistory(members));
         listener.reset();
     }
 
@@ -112,7 +146,17 @@ public final class SafetyWatch {
 
     /** Returns the current report, or empty if safety checking is disabled. */
     public Optional<SafetyReport> report() {
-        return checker.map(SafetyChecker::report);
+        return checker.map(SafetyChecker::report)
+                .map(messages -> historyReport().map(other -> merge(messages, other)).orElse(messages));
+    }
+
+    private static SafetyReport merge(SafetyReport messages, HistoryReport history) {
+        List<SafetyViolation> all = Stream.concat(history.violations().stream(), messages.violations().stream())
+                .sorted(Comparator.comparing(violation -> violation.second().time()))
+                .limit(MAX_VIOLATIONS)
+                .toList();
+        return new SafetyReport(
+                messages.messages(), messages.checked(), messages.skipped(), messages.count() + history.count(), all);
     }
 
     /** Returns the given collectors, plus the violation counter if safety checking is enabled. */
@@ -125,8 +169,9 @@ public final class SafetyWatch {
                             // Omit the counter if no message could be checked, because a value of zero would wrongly
                             // suggest that the cluster is safe.
                             if (!checked.report().isInconclusive()) {
-                                counts.forEach(
-                                        (property, violations) -> counter.add(violations.sum(), property.label()));
+                                Stream.of(SafetyProperty.values())
+                                        .filter(property -> !property.needsHistory() || history.isPresent())
+                                        .forEach(property -> counter.add(count(property), property.label()));
                             }
                         },
                         "property")))
@@ -150,7 +195,7 @@ public final class SafetyWatch {
             response.setStatus(HttpStatus.NO_CONTENT_204);
             callback.succeeded();
         } else {
-            Json.respond(response, callback, HttpStatus.OK_200, checker.get().report());
+            Json.respond(response, callback, HttpStatus.OK_200, report().orElseThrow());
         }
     }
 }

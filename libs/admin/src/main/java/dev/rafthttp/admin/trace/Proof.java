@@ -30,14 +30,24 @@ record Proof(int number, Observation observation, int position) {
 
     /** Finds both messages of a violation among those of its group, which are sorted by time. */
     static List<Proof> locate(SafetyViolation violation, List<Arrow> arrows) {
-        Matcher named = ENTRY.matcher(violation.description());
-        Optional<Long> entry = named.find() ? Optional.of(Long.parseLong(named.group(1))) : Optional.empty();
-        int first = find(violation.first(), entry, arrows, MISSING);
+        if (violation.property() == SafetyProperty.STATE_MACHINE_SAFETY) {
+            // Its evidence consists of the nodes' reports.
+            return List.of();
+        }
+        boolean namesOwnEntry = violation.property().needsHistory();
+        Observation one = violation.first();
+        Observation other = violation.second();
+        int first = find(one, entryIn(namesOwnEntry ? one.says() : violation.description()), arrows, MISSING);
         // Only this property is violated by a message that contradicts itself.
         int second = violation.property() == SafetyProperty.CURRENT_TERM
                 ? first
-                : find(violation.second(), entry, arrows, first);
-        return List.of(new Proof(1, violation.first(), first), new Proof(2, violation.second(), second));
+                : find(other, entryIn(namesOwnEntry ? other.says() : violation.description()), arrows, first);
+        return List.of(new Proof(1, one, first), new Proof(2, other, second));
+    }
+
+    private static Optional<Long> entryIn(String text) {
+        Matcher named = ENTRY.matcher(text);
+        return named.find() ? Optional.of(Long.parseLong(named.group(1))) : Optional.empty();
     }
 
     private static int find(Observation seen, Optional<Long> entry, List<Arrow> arrows, int excluded) {

@@ -3,6 +3,7 @@ package dev.rafthttp.admin.nemesis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.admin.trace.TraceRecord;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
@@ -34,7 +35,7 @@ class TraceTest {
     /** Returns the lines after the header. */
     private List<String> write() throws IOException {
         Path file = directory.resolve("trace.jsonl");
-        assertThat(trace.write(file, Map.of(), "report", Optional.empty())).hasFileName("trace.html");
+        assertThat(trace.write(file, Map.of(), "report", Optional.empty(), true)).hasFileName("trace.html");
         return Files.readAllLines(file).stream().skip(1).toList();
     }
 
@@ -43,7 +44,7 @@ class TraceTest {
         RoutedMessage dropped = heartbeat();
         RoutedMessage delayed = heartbeat();
         trace.markFault(dropped.message(), "drop");
-        List.of(delayed, heartbeat(), dropped).forEach(routed -> trace.add(routed, 1));
+        List.of(delayed, heartbeat(), dropped).forEach(routed -> trace.add(new TraceRecord.Sent(1, routed, Optional.empty())));
         trace.markFault(delayed.message(), "delay");
 
         assertThat(write())
@@ -56,7 +57,7 @@ class TraceTest {
     @Test
     void shouldEvictOldMessagesButKeepTheirStep() throws IOException {
         trace.beginStep("isolate", 0);
-        IntStream.range(0, 1_000).forEach(time -> trace.add(heartbeat(), time));
+        IntStream.range(0, 1_000).forEach(time -> trace.add(new TraceRecord.Sent(time, heartbeat(), Optional.empty())));
         trace.endStep(1_000);
         assertThat(write()).hasSizeBetween(10, 200).first().asString().contains("isolate");
 
@@ -68,10 +69,10 @@ class TraceTest {
 
     @Test
     void shouldWritePrivateFilesWhenInterrupted() throws IOException {
-        trace.add(heartbeat(), 1);
+        trace.add(new TraceRecord.Sent(1, heartbeat(), Optional.empty()));
         Thread.currentThread().interrupt();
         try {
-            trace.write(directory.resolve("trace.jsonl"), Map.of(), "report", Optional.empty());
+            trace.write(directory.resolve("trace.jsonl"), Map.of(), "report", Optional.empty(), true);
         } finally {
             assertThat(Thread.interrupted()).isTrue();
         }
@@ -80,5 +81,17 @@ class TraceTest {
                 .containsExactlyInAnyOrder("trace.jsonl", "trace.html")
                 .allSatisfy(name -> assertThat(Files.getPosixFilePermissions(directory.resolve(name)))
                         .isEqualTo(PosixFilePermissions.fromString("rw-------")));
+    }
+
+    @Test
+    void shouldCountEvictedEventsAndGapsButNotSkippedEnd() throws IOException {
+        TraceRecord.Event event = new TraceRecord.Delivered(1, heartbeat());
+        IntStream.range(0, 1_000).forEach(any -> trace.add(event));
+        trace.skip();
+        trace.add(event);
+        trace.skip();
+
+        assertThat(write()).hasSizeLessThan(1_000);
+        assertThat(directory.resolve("trace.jsonl")).content().contains("\"events\":1002,");
     }
 }
