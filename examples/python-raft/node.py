@@ -37,7 +37,8 @@ EXIT_STOPPED = 3
 class Node(sidecar.Handler):
     """A cluster member. Its state is confined to the event loop."""
 
-    def __init__(self, options):
+    def __init__(self, options, on_applied=lambda entry: None):
+        self.on_applied = on_applied
         self.storage = Storage(options.data)
         self.raft = Raft(options.id, self.storage)
         self.client = sidecar.Client(options.node, options.id, options.cluster, self)
@@ -172,6 +173,7 @@ class Node(sidecar.Handler):
                 log.info("restored snapshot at index %d", snapshot.index)
         for entry in self.storage.entries(self.raft.applied + 1, self.storage.commit):
             self.raft.applied = entry.index
+            self.on_applied(entry)
             if entry.data:  # Skip the empty entry that each new leader appends.
                 request_id, *command = json.loads(entry.data)
                 result = self.apply(command)

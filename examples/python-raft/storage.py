@@ -76,3 +76,7 @@ class Storage:
                              [self.term, str(self.vote), self.commit])
             self._db.commit()
             self._synced = (self.term, self.vote)
+
+    def close(self):
+        """Discards the changes since the last `sync`."""
+        self._db.close()

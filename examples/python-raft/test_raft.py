@@ -1,11 +1,13 @@
 """Runs three nodes under the nemesis. docs/getting-started/find-a-bug.md explains this test."""
 
 import asyncio
+import hashlib
 import os
 import tempfile
 import unittest
 from argparse import Namespace
 from pathlib import Path
+from unittest import mock
 
 from rafthttp_sidecar.testing import Cluster
 
@@ -14,26 +16,60 @@ from node import Node
 
 
 class RaftTest(unittest.TestCase):
+    # A short election timeout shortens the run, and frequent snapshots let it reach that code too.
+    @mock.patch.multiple("node", TICK_SECONDS=0.02, SNAPSHOT_EVERY=500)
     def test_stays_safe_under_faults(self):
         with Cluster("a", "b", "c") as cluster, tempfile.TemporaryDirectory() as data:
-            print(asyncio.run(self.run_nemesis(cluster, Path(data))))
+            print(asyncio.run(self.run_nemesis(cluster, Nodes(cluster, Path(data)))))
 
-    async def run_nemesis(self, cluster, data):
-        urls = {f"{member.id:x}": member.peer_url for member in cluster.members}
-        nodes = [Node(Namespace(id=member.id, cluster=member.cluster, node=member.session_url, members=dict(urls),
-                                data=data / member.name, join=False)) for member in cluster.members]
-        tasks = [asyncio.create_task(each) for each in (write(nodes), *(node.run() for node in nodes))]
+    async def run_nemesis(self, cluster, nodes):
+        loop = asyncio.get_running_loop()
+
+        def on_loop(action):
+            """The nemesis runs on another thread than the nodes."""
+            return lambda name: asyncio.run_coroutine_threadsafe(action(name), loop).result()
+
+        for member in cluster.members:
+            await nodes.start(member.name)
+        writer = asyncio.create_task(nodes.write())
         try:
-            return await asyncio.to_thread(cluster.run_nemesis, steps=10, seed=int(os.environ.get("SEED", 1)))
+            return await asyncio.to_thread(cluster.run_nemesis, seed=int(os.environ.get("SEED", 1)),
+                                           kill=on_loop(nodes.kill), start=on_loop(nodes.start))
         except AssertionError as failure:
-            for task in filter(asyncio.Task.done, tasks):
-                failure.add_note(f"a node crashed with {task.exception()!r}")
+            for _, task in nodes.running.values():
+                if task.done():
+                    failure.add_note(f"a node crashed with {task.exception()!r}")
             raise
+        finally:
+            writer.cancel()
 
 
-async def write(nodes):
-    """Writes to every node, because a leader that has been replaced may not know it."""
-    while True:
-        for node in nodes:
-            node.submit(Request(["put", "key", "value"]))
-        await asyncio.sleep(0.05)
+class Nodes:
+    """The nodes of the cluster, each running as a task."""
+
+    def __init__(self, cluster, data):
+        self.cluster, self.data, self.running = cluster, data, {}
+
+    async def start(self, name):
+        def report(entry):
+            self.cluster.report_applied(name, entry.index, hashlib.sha256(entry.data).hexdigest())
+
+        member = next(each for each in self.cluster.members if each.name == name)
+        urls = {f"{each.id:x}": each.peer_url for each in self.cluster.members}
+        node = Node(Namespace(id=member.id, cluster=member.cluster, node=member.session_url, members=urls,
+                              data=self.data / name, join=False), on_applied=report)
+        self.running[name] = node, asyncio.create_task(node.run())
+
+    async def kill(self, name):
+        """Like a crash, this loses the queued messages and whatever has not been synced."""
+        node, task = self.running.pop(name)
+        task.cancel()
+        await asyncio.wait([task])
+        node.storage.close()
+
+    async def write(self):
+        """Writes to every node, because a leader that has been replaced may not know it."""
+        while True:
+            for node, _ in self.running.values():
+                node.submit(Request(["put", "key", "value"]))
+            await asyncio.sleep(0.01)

@@ -17,7 +17,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 
-# The description, the file, the correct code and its replacement.
+# The description, and then for each change the file, the correct code and its replacement.
 BUGS = {
     "double-vote": ("A member votes twice in a term", "raft.py",
                     "grant = grant and self.storage.vote in (NONE, m.sender)", "pass"),
@@ -41,18 +41,31 @@ BUGS = {
                          "for peer in voters - {self.id}}", "for peer in sorted(voters - {self.id})[1:]}"),
     "no-backtracking": ("The leader ignores rejected appends", "raft.py",
                         "if not is_stale and not progress.snapshot:", "if False:"),
+    "old-votes": ("Votes of an earlier term are counted", "raft.py", "elif m.term < self.storage.term:",
+                  'elif m.term < self.storage.term and m.type != "MsgVoteResp":'),
+    "truncation": ("A repeated append truncates the log",
+                   "storage.py", "if self.term_at(entry.index) != entry.term:", "if True:",
+                   "raft.py", "elif m.index < storage.commit:", "elif m.index < storage.snapshot.index:"),
+    "lost-vote": ("The vote is not stored", "storage.py", "self.vote = int(vote)", "self.vote = 0"),
+    "lost-term": ("The term is not stored", "storage.py",
+                  "self.vote = int(vote)", "self.term, self.vote = min(self.term, 1), int(vote)"),
+    "late-sync": ("Entries are acknowledged before they are written", "raft.py", "self.storage.sync()", "pass",
+                  "raft.py", "self._elapsed += 1", "self._elapsed += 1; self.storage.sync()"),
+    "early-apply": ("A follower applies uncommitted entries", "node.py", "+ 1, self.storage.commit)",
+                    '+ 1, self.storage.last_index if self.raft.role == "follower" else self.storage.commit)'),
 }
 
 
 def run(bug: str, seed: int) -> tuple[str, int] | None:
     """Returns the finding and the step at which it was made."""
-    _, file, correct, wrong = BUGS[bug]
+    _, *changes = BUGS[bug]
     with tempfile.TemporaryDirectory() as directory:
         copy = shutil.copytree(ROOT / "examples/python-raft", Path(directory, "raft"))
-        source = (copy / file).read_text()
-        if source.count(correct) != 1:
-            raise ValueError(f"cannot plant {bug}: {file} has {source.count(correct)} occurrences of {correct!r}")
-        (copy / file).write_text(source.replace(correct, wrong))
+        for file, correct, wrong in zip(changes[::3], changes[1::3], changes[2::3]):
+            source = (copy / file).read_text()
+            if source.count(correct) != 1:
+                raise ValueError(f"cannot plant {bug}: {file} has {source.count(correct)} occurrences of {correct!r}")
+            (copy / file).write_text(source.replace(correct, wrong))
         environment = {"RAFTHTTP": str(ROOT / "bin/rafthttp"), **os.environ, "SEED": str(seed),
                        "PYTHONPATH": str(ROOT / "clients/python/src"), "JAVA_OPTS": f"-Djava.io.tmpdir={directory}"}
         test = subprocess.run([sys.executable, "-m", "unittest"], cwd=copy, env=environment, capture_output=True, text=True)
@@ -69,8 +82,8 @@ def run(bug: str, seed: int) -> tuple[str, int] | None:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("bugs", nargs="*", metavar="BUG", help="default: all of " + ", ".join(BUGS))
-    parser.add_argument("--seeds", type=int, default=10, help="runs of ten steps for each bug")
-    parser.add_argument("--jobs", type=int, default=4, help="concurrent runs")
+    parser.add_argument("--seeds", type=int, default=3, help="default runs for each bug")
+    parser.add_argument("--jobs", type=int, default=2, help="concurrent runs")
     parser.add_argument("--require", type=int, default=0, help="runs that must find each bug")
     options = parser.parse_args()
     status = 0

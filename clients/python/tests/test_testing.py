@@ -57,6 +57,23 @@ class ClusterTest(unittest.IsolatedAsyncioTestCase):
                 cluster.run_nemesis(["split-vote"], timeout_seconds=0.001)
             self.assertRaisesRegex(AssertionError, "inconclusive", cluster.run_nemesis, timeout_seconds=0.001)
 
+    def test_should_reject_restarts_without_both_functions(self) -> None:
+        with Cluster("a", "b") as cluster:
+            self.assertRaisesRegex(ValueError, "kill and start", cluster.run_nemesis, ["restarted-leader"])
+            self.assertRaisesRegex(ValueError, "kill and start", cluster.run_nemesis, kill=print)
+
+    def test_should_check_last_applied_entries_on_close(self) -> None:
+        cluster = self.enterContext(Cluster("a", "b"))
+        for index in range(1000):
+            cluster.report_applied("a", index, "same")
+            cluster.report_applied("b", index, "other" if index == 999 else "same")
+        self.assertRaisesRegex(AssertionError, "a and b applied entry 999 with different digests", cluster.close)
+
+    def test_should_raise_error_of_invalid_report_on_close(self) -> None:
+        cluster = self.enterContext(Cluster("a"))
+        cluster.report_applied("nobody", 1, "digest")
+        self.assertRaisesRegex(ValueError, "nobody", cluster.close)
+
     def test_should_say_how_to_get_missing_executable(self) -> None:
         with mock.patch.dict(os.environ, RAFTHTTP="missing"):
             self.assertRaisesRegex(FileNotFoundError, "set RAFTHTTP", Cluster, "a")

@@ -1,9 +1,11 @@
 """Runs the sidecars of a test cluster, injects faults, and checks Raft's safety. Works with any test framework."""
 
-from collections.abc import Sequence
+import inspect
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any, Self
 
+from ._applied import AppliedReports
 from ._cluster_process import ClusterProcess
 from ._types import Peer
 
@@ -24,15 +26,16 @@ class Member:
 
 
 class Cluster:
-    """The sidecars of the named members, in one process that exits with this one. All methods block.
+    """The sidecars of the named members, in one process that exits with this one.
 
     A hexadecimal name is also the member's ID. Each sidecar starts with the others as its peers. Use the cluster in a
     `with` statement, which ends with `close`. The process prints to standard error. If it dies or hangs, the methods
-    raise RuntimeError.
+    raise RuntimeError. All methods block, except `report_applied`.
     """
 
     def __init__(self, *names: str) -> None:
         self._process = ClusterProcess(names)
+        self._applied = AppliedReports(self._process)
         started = self._process.description
         self.url: str = started["url"]
         """The dashboard and HTTP API of the whole cluster."""
@@ -59,26 +62,60 @@ class Cluster:
         """Turns off a safety property, such as "single-vote", so that a known bug does not hide others."""
         self._process.request("POST", "/v1/nemesis/ignored-properties", {"property": name})
 
-    def run_nemesis(self, steps: int | Sequence[str] = 10, seed: int | None = None, timeout_seconds: float = 60) -> str:
+    def report_applied(self, name: str, index: int, digest: str) -> None:
+        """Reports that a member has applied an entry. Two digests for one index violate state machine safety.
+
+        The digest is of the entry, or of the state after it, and has 1 to 128 characters. Any thread may call this. It
+        never blocks, so `close` raises the error for an invalid report.
+        """
+        self._applied.add({"member": name, "index": index, "digest": digest})
+
+    def run_nemesis(self, steps: int | Sequence[str] | None = None, seed: int | None = None,
+                    timeout_seconds: float = 60, *, kill: Callable[[str], object] | None = None,
+                    start: Callable[[str], object] | None = None) -> str:
         """Aims faults at the leader and its followers, and returns a report. Write to every member meanwhile.
 
-        `steps` is a number of steps, or their names, such as `["isolated-leader"]`. The seed, which is random by
-        default, fixes the steps but not their timing. Raises AssertionError on a safety violation, an unexpected stop,
-        if the cluster does not recover from a step within the timeout, or if the run is inconclusive.
+        `steps` is a number of steps, or their names, such as `["isolated-leader"]`. By default, every available step is
+        applied once. The seed, which is random by default, fixes the steps but not their timing.
+
+        With `kill` and `start`, the nemesis also restarts nodes. It calls them on this thread, with a member's name.
+        `kill` must stop the node without a flush or a leadership transfer, and close its client. `start` must start it
+        from its stored data, and not wait for a leader.
+
+        Raises AssertionError on a safety violation, an unexpected stop, an exception in `kill` or `start`, if the
+        cluster does not recover from a step within the timeout, or if the run is inconclusive.
         """
-        options = {"steps": steps, "timeout": f"{round(timeout_seconds * 1000)}ms"}
-        if seed is not None:
-            options["seed"] = seed
-        return _check(self._process.request("POST", "/v1/nemesis", options))
+        actions = {name: action for name, action in (("kill", kill), ("start", start)) if action}
+        if len(actions) == 1:
+            raise ValueError("cannot restart nodes without both kill and start")
+        if any(map(inspect.iscoroutinefunction, actions.values())):
+            raise TypeError("kill and start must block until they are done; use asyncio.run_coroutine_threadsafe")
+        options = {"steps": steps, "seed": seed, "timeout": f"{round(timeout_seconds * 1000)}ms",
+                   "restarts": bool(actions)}
+        response = self._process.request(
+            "POST", "/v1/nemesis", {name: value for name, value in options.items() if value is not None})
+        cause = None
+        while "action" in response:
+            result = {}
+            try:
+                for name in response["members"]:
+                    actions[response["action"]](name)
+            except Exception as error:
+                cause, result = error, {"error": f"{error!r:.1000}"}
+            response = self._process.request("POST", "/v1/nemesis/resume", result)
+        return _check(response, cause)
 
     def close(self) -> None:
         """Stops the sidecars. Raises AssertionError on a safety violation that `run_nemesis` has not raised."""
-        if not self._process.is_stopped:
-            try:
-                verdict = self._process.request("DELETE", "/v1/cluster")
-            finally:
-                self._process.stop()
-            _check(verdict)
+        try:
+            self._applied.close()
+        finally:
+            if not self._process.is_stopped:
+                try:
+                    verdict = self._process.request("DELETE", "/v1/cluster")
+                finally:
+                    self._process.stop()
+                _check(verdict)
 
     def __enter__(self) -> Self:
         return self
@@ -87,7 +124,9 @@ class Cluster:
         self.close()
 
 
-def _check(verdict: Any) -> str:
+def _check(verdict: Any, cause: Exception | None = None) -> str:
     if verdict["outcome"] != "passed":
+        if cause:
+            raise AssertionError(verdict["report"]) from cause
         raise AssertionError(verdict["report"])
     return str(verdict["report"])
