@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.gson.JsonElement;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
@@ -113,7 +114,12 @@ class SidecarClientIT extends SidecarFixture {
                         List.of())
                 .join();
 
-        assertThat(firstPeerOf(nodeA).get("id").getAsString()).isEqualTo("c");
+        // Member b is still running, and is listed as a remote as soon as it has dialed again.
+        assertThat(json(get(nodeA.resolve("/v1/status"))).getAsJsonArray("peers"))
+                .map(JsonElement::getAsJsonObject)
+                .filteredOn(peer -> !peer.has("remote"))
+                .map(peer -> peer.get("id").getAsString())
+                .containsExactly("c");
         assertThatThrownBy(a.addPeer(ClusterMember.voter(c, List.of(URI.create("ftp://c"))))::join)
                 .hasCauseInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("ftp://c");
