@@ -627,6 +627,15 @@ components:
         - log-matching
         - leader-completeness
         - current-term
+        # Only in a test cluster.
+        - election-quorum
+        - commit-quorum
+        - election-restriction
+        - durable-log
+        - durable-term
+        - consistency-check
+        - current-leader
+        - state-machine-safety
     Observation:
       description: A message and the sender state that it implies.
       type: object

@@ -32,6 +32,8 @@ final class HistoryRules {
     private final Coverage coverage;
     private final Elections elections = new Elections();
 
+    private long firstLeaderTerm = Long.MAX_VALUE;
+
     /** No later entry can be committed. */
     private long committable;
 
@@ -131,7 +133,7 @@ final class HistoryRules {
             elections.of(candidate, seen.term()).recordRequest(last, seen);
             assumeCommittedIfInherited(last);
             // Bootstrap entries have term 0 or 1.
-            if (last.term() > 1 && elections.leaders().findAny().isEmpty()) {
+            if (last.term() > 1 && firstLeaderTerm == Long.MAX_VALUE) {
                 coverage.suspend(Suspension.EARLIER_DATA);
             }
         }
@@ -247,6 +249,7 @@ final class HistoryRules {
         }
         if (leader.leads == null) {
             leader.leads = seen;
+            firstLeaderTerm = Math.min(firstLeaderTerm, leader.term);
             leader.isElected = leader.request != null && leader.request.last().term() < leader.term;
             checkElectionQuorum(leader, seen);
         }
@@ -284,7 +287,7 @@ final class HistoryRules {
     private boolean isBootstrap(Entry entry, Message append) {
         return entry.getIndex() == 0
                 ? append.getIndex() == 0
-                : entry.getTerm() <= 1 && elections.leaders().allMatch(leader -> leader.term > entry.getTerm());
+                : entry.getTerm() <= 1 && entry.getTerm() < firstLeaderTerm;
     }
 
     /** Section 5.2: a candidate wins if it receives votes from a majority, for the same term. */

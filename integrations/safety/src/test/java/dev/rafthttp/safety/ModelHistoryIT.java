@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the checker on random histories of a Raft model, with and without injected bugs. */
 @Tag("simulation")
@@ -77,5 +78,29 @@ class ModelHistoryIT {
                 .as(Seed.howToRepeat(SEED))
                 .extracting(SafetyViolation::property)
                 .contains(mutation.violated());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldFindEveryMessageOfCorrectRaftJustified(boolean changesVoters) {
+        for (long seed = SEED; seed < SEED + HISTORIES; seed++) {
+            HistoryReport report = new RaftModel(seed, Mutation.NONE, (message, time) -> {}).checkHistory(MESSAGES, changesVoters);
+
+            assertThat(report.violations()).as(Seed.howToRepeat(seed)).isEmpty();
+            assertThat(report.suspensions()).as(Seed.howToRepeat(seed)).hasSize(changesVoters ? 1 : 0);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "TWO_LEADERS, ELECTION_QUORUM",
+        "EARLY_COMMIT, COMMIT_QUORUM",
+        "LOST_ENTRY, DURABLE_LOG",
+        "FORGOTTEN_TERM, DURABLE_TERM"
+    })
+    void shouldFindInjectedBugInHistory(Mutation mutation, SafetyProperty rule) {
+        HistoryReport report = new RaftModel(SEED, mutation, (message, time) -> {}).checkHistory(MESSAGES, false);
+
+        assertThat(report.violations()).as(Seed.howToRepeat(SEED)).extracting(SafetyViolation::property).contains(rule);
     }
 }

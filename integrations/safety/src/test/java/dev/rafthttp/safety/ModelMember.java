@@ -82,6 +82,7 @@ final class ModelMember {
             term = Math.max(1, term - 3);
             vote = 0;
         }
+        model.restarted(id);
         isRunning = true;
         role = Role.FOLLOWER;
         commit = log.first() - 1;
@@ -117,7 +118,7 @@ final class ModelMember {
         for (int i = model.below(3); i > 0; i--) {
             propose(EntryType.EntryNormal, ByteString.copyFromUtf8(id + " " + model.below(1_000_000)));
         }
-        if (model.oneIn(50) && log.votersIndex() <= commit && log.term(commit) == term) {
+        if (model.changesVoters() && model.oneIn(50) && log.votersIndex() <= commit && log.term(commit) == term) {
             changeVoters();
         }
         if (model.oneIn(500)) {

@@ -1,14 +1,20 @@
 package dev.rafthttp.safety;
 
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.ObjLongConsumer;
+import java.util.stream.Collectors;
 
 /**
  * A seeded, virtual-time simulation of a five-member Raft cluster. Messages are dropped, delayed, duplicated and
@@ -35,6 +41,11 @@ final class RaftModel {
     private long nowMillis = 1_000_000;
     private long scheduled;
     private long observed;
+    private boolean changesVoters = true;
+    private Optional<HistoryChecker> history = Optional.empty();
+
+    /** When each member last restarted, as the number of events that had been scheduled. */
+    private final Map<Long, Long> restarts = new HashMap<>();
 
     /** @param observer receives each message and its timestamp */
     RaftModel(long seed, Mutation mutation, ObjLongConsumer<Message> observer) {
@@ -60,6 +71,27 @@ final class RaftModel {
             nowMillis = next.timeMillis();
             next.action().run();
         }
+    }
+
+    /** Runs like {@link #run}, and checks the members' histories. */
+    HistoryReport checkHistory(long messages, boolean withVoterChanges) {
+        Set<MemberId> ids = members.stream().map(member -> new MemberId(member.id())).collect(Collectors.toSet());
+        history = Optional.of(new HistoryChecker(ids, any -> {}));
+        changesVoters = withVoterChanges;
+        run(messages);
+        return history.get().report();
+    }
+
+    boolean changesVoters() {
+        return changesVoters;
+    }
+
+    void restarted(long member) {
+        history.ifPresent(checker -> {
+            // A history is recorded where messages leave the process, so those that have not left are lost.
+            restarts.put(member, scheduled);
+            checker.connected(new MemberId(member), HistoryChecker.Start.RECOVERED);
+        });
     }
 
     private void tick(ModelMember member) {
@@ -94,21 +126,32 @@ final class RaftModel {
         }
         int times = oneIn(100) ? 2 : 1;
         for (int i = 0; i < times; i++) {
-            after(randomDelay(), () -> observe(message));
+            long decided = scheduled;
+            after(randomDelay(), () -> {
+                if (decided >= restarts.getOrDefault(message.getFrom(), 0L)) {
+                    observe(message);
+                }
+            });
         }
     }
 
     private void observe(Message message) {
         observed++;
         observer.accept(message, nowMillis);
+        history.ifPresent(checker -> checker.sent(new MemberId(message.getFrom()), Envelope.of(message), nowMillis));
         if (!oneIn(100) && !broken.contains(new Link(message.getFrom(), message.getTo()))) {
             int times = oneIn(100) ? 2 : 1;
             for (int i = 0; i < times; i++) {
                 after(
                         randomDelay(),
-                        () -> members.get((int) message.getTo() - 1).receive(message));
+                        () -> deliver(message));
             }
         }
+    }
+
+    private void deliver(Message message) {
+        history.ifPresent(checker -> checker.delivered(new MemberId(message.getFrom()), Envelope.of(message), nowMillis));
+        members.get((int) message.getTo() - 1).receive(message);
     }
 
     private long randomDelay() {

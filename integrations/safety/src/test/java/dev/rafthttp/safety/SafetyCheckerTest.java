@@ -531,4 +531,22 @@ class SafetyCheckerTest {
         saw(heartbeat(A, B, 2, 0));
         assertThat(checker.report().isInconclusive()).isFalse();
     }
+
+    @Test
+    void shouldCountRequestAsVoteAcrossRestartOnlyIfCandidateLeads() {
+        List<SafetyViolation> found = new ArrayList<>();
+        SafetyChecker restarting = new SafetyChecker(1, found::add);
+        Message.Builder message = Message.newBuilder().setFrom(1).setTo(2).setTerm(5);
+
+        restarting.saw(message.setType(MessageType.MsgVote).build(), 0);
+        restarting.restarted(new MemberId(1));
+        restarting.saw(message.setType(MessageType.MsgVoteResp).build(), 0);
+        assertThat(found).isEmpty();
+
+        restarting.saw(message.setTerm(6).setType(MessageType.MsgVote).build(), 0);
+        restarting.saw(message.setType(MessageType.MsgHeartbeat).build(), 0);
+        restarting.restarted(new MemberId(1));
+        restarting.saw(message.setType(MessageType.MsgVoteResp).build(), 0);
+        assertThat(found).extracting(SafetyViolation::property).containsExactly(SafetyProperty.SINGLE_VOTE);
+    }
 }

@@ -321,13 +321,19 @@ public enum Step {
     RESTARTED_FOLLOWER(Needs.RESTARTS) {
         @Override
         void apply(Run run) throws RunFailure {
-            MemberId follower = run.anyFollower();
-            run.note("kill %s as it acknowledges, and restart it in isolation", follower);
-            awaitNewAcknowledgement(run, follower);
-            run.kill(List.of(follower));
-            run.isolate(follower);
-            run.start();
-            run.goal(run.awaitCampaigns(List.of(follower), ELECTION), "it did not campaign");
+            run.note("three times, kill a follower as it acknowledges, and restart it in isolation");
+            // A late write often finishes before the kill takes effect.
+            for (int i = 0; i < 3; i++) {
+                run.setRules();
+                run.awaitRecovery(ELECTION);
+                List<MemberId> followers = run.others(run.currentLeader().id());
+                MemberId follower = followers.get(run.random().nextInt(followers.size()));
+                awaitNewAcknowledgement(run, follower);
+                run.kill(List.of(follower));
+                run.isolate(follower);
+                run.start();
+                run.goal(run.awaitCampaigns(List.of(follower), ELECTION), "it did not campaign");
+            }
         }
     },
 

@@ -15,12 +15,14 @@ import dev.rafthttp.testkit.ExpectedErrors;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class NemesisTest {
@@ -31,6 +33,7 @@ class NemesisTest {
     private Path directory;
 
     private ScriptedCluster cluster;
+    private NodeControl control = (action, members) -> cluster.control(action, members);
 
     @BeforeEach
     void start() {
@@ -45,10 +48,15 @@ class NemesisTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
     void shouldPassCorrectClusterAndLeaveNoFile(long seed) {
-        Verdict verdict = cluster.nemesis.run(
-                NemesisOptions.shuffled(seed, NemesisOptions.DEFAULT_STEPS, NemesisOptions.DEFAULT_TIMEOUT),
-                cluster.names);
+        cluster.enableHistory();
+        List<Step> all = cluster.nemesis.availableSteps(true);
 
+        Verdict verdict = cluster.nemesis.run(
+                NemesisOptions.parse(JsonParser.parseString("{seed: " + seed + "}").getAsJsonObject(), all),
+                cluster.names,
+                Optional.of(control));
+
+        assertThat(verdict.report()).contains("rules evaluated").doesNotContain("suspended", "reconnected", " 0,");
         assertThat(verdict.report()).containsPattern("^passed: \\d+ elections, [1-9]\\d+ commits");
         assertThat(verdict.steps())
                 .map(line -> Step.ofLabel(line.substring(0, line.indexOf(':'))))
@@ -252,6 +260,91 @@ class NemesisTest {
     }
 
     @Test
+    @ExpectedErrors("violated")
+    void shouldFindCandidateThatCountsLateVotes() {
+        cluster.countsOldVotes = true;
+
+        assertFinds(Step.LATE_VOTES, "election-quorum");
+    }
+
+    @Test
+    @ExpectedErrors("violated")
+    void shouldFindFollowerThatTruncatesOnRepeatedAppend() {
+        cluster.alwaysTruncates = true;
+
+        assertFinds(Step.REPEATED_APPEND, "durable-log");
+    }
+
+    @Test
+    @ExpectedErrors("violated")
+    void shouldFindVoteThatIsNotStored() {
+        cluster.onRestart = node -> node.vote = 0;
+
+        assertFinds(Step.RESTARTED_VOTER, "single-vote");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"RESTARTED_FOLLOWER", "RESTARTED_CLUSTER"})
+    @ExpectedErrors("violated")
+    void shouldFindEntriesThatAreNotStored(Step step) {
+        cluster.onRestart = node -> node.log.subList(node.lastIndex() - 1, node.log.size()).clear();
+
+        assertFinds(step, "durable-log");
+    }
+
+    @Test
+    void shouldBeInconclusiveWhenKillLeavesSessionOpen() {
+        cluster.enableHistory();
+        control = (action, members) -> assertThat(action).isEqualTo(NodeControl.Action.KILL);
+
+        assertFails(run(Step.RESTARTED_LEADER), Outcome.INCONCLUSIVE, "must also close its client");
+    }
+
+    @Test
+    void shouldFailWhenRestartedNodeDoesNotConnect() {
+        cluster.enableHistory();
+        control = (action, members) -> cluster.control(NodeControl.Action.KILL, members);
+
+        assertFails(run(Step.RESTARTED_LEADER), Outcome.NODE_STOPPED, "did not connect within");
+    }
+
+    @Test
+    void shouldFailWhenStartThrows() {
+        cluster.enableHistory();
+        cluster.onRestart = node -> {
+            throw new IllegalStateException("corrupt log");
+        };
+
+        assertFails(run(Step.RESTARTED_LEADER), Outcome.NODE_STOPPED, "the test failed to start", "corrupt log");
+    }
+
+    @Test
+    void shouldNotHideCrashBehindRestart() {
+        cluster.enableHistory();
+        cluster.atStep(1, () -> cluster.setRunning("c", false));
+
+        assertFails(run(Step.RESTARTED_CLUSTER), Outcome.NODE_STOPPED, "node c stopped");
+    }
+
+    @Test
+    void shouldOfferOnlyStepsThatCanRun() {
+        assertThatIllegalArgumentException().isThrownBy(() -> run(Step.RESTARTED_LEADER)).withMessageContaining("not a relay");
+
+        cluster.enableHistory();
+
+        assertThat(cluster.nemesis.availableSteps(false)).contains(Step.REPEATED_APPEND).doesNotContain(Step.RESTARTED_LEADER);
+    }
+
+    @Test
+    void shouldNotDuplicateProposals() {
+        cluster.atStep(1, () -> cluster.after(20, () -> LongStream.range(0, 100).forEach(cluster::propose)));
+
+        assertPasses(run(Step.UNRELIABLE_NETWORK));
+
+        assertThat(cluster.proposals).hasSizeBetween(30, 99).doesNotHaveDuplicates();
+    }
+
+    @Test
     void shouldParseStepsByName() {
         assertThat(parse("{steps: [lagging-follower, split-vote]}").steps())
                 .containsExactly(LAGGING_FOLLOWER, Step.SPLIT_VOTE);
@@ -262,11 +355,11 @@ class NemesisTest {
     }
 
     private static NemesisOptions parse(String json) {
-        return NemesisOptions.parse(JsonParser.parseString(json).getAsJsonObject());
+        return NemesisOptions.parse(JsonParser.parseString(json).getAsJsonObject(), List.of(Step.values()));
     }
 
     private Verdict run(Step... steps) {
-        return cluster.nemesis.run(new NemesisOptions(7, List.of(steps), TIMEOUT), cluster.names);
+        return cluster.nemesis.run(new NemesisOptions(7, List.of(steps), TIMEOUT), cluster.names, Optional.of(control));
     }
 
     private void voteTwice(long term) {
@@ -282,6 +375,11 @@ class NemesisTest {
                 .setTo(candidate)
                 .setTerm(term)
                 .build();
+    }
+
+    private void assertFinds(Step step, String property) {
+        cluster.enableHistory();
+        assertFails(run(step), Outcome.VIOLATION, property + " violated", "1. " + step.label());
     }
 
     private static void assertPasses(Verdict verdict) {

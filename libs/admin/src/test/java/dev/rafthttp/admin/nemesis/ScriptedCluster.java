@@ -32,6 +32,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -48,6 +49,9 @@ final class ScriptedCluster implements RunClock, MessagePath, AutoCloseable {
     final List<String> progress = new CopyOnWriteArrayList<>();
     final Map<MemberId, String> names = new TreeMap<>();
 
+    /** The forwarded proposals that have passed the fault rules. */
+    final List<Message> proposals = new CopyOnWriteArrayList<>();
+
     /** The members that the transports know. */
     final Set<MemberId> peers = new HashSet<>();
 
@@ -55,6 +59,12 @@ final class ScriptedCluster implements RunClock, MessagePath, AutoCloseable {
     LongPredicate writesInTerm = term -> true;
 
     UnaryOperator<Message.Builder> alteration = message -> message;
+    boolean countsOldVotes;
+    boolean alwaysTruncates;
+
+    /** What a restart does to a node's stored state. */
+    Consumer<Node> onRestart = node -> {};
+
     int votesToWin;
     int copiesToCommit;
 
@@ -100,6 +110,22 @@ final class ScriptedCluster implements RunClock, MessagePath, AutoCloseable {
         nemesis.setRunning(MemberId.parse(member), isRunning);
     }
 
+    /** Makes this a test cluster instead of a relay. */
+    void enableHistory() {
+        nemesis.enableHistory(names.keySet(), routed -> inFlight.add(routed.message()));
+    }
+
+    void control(NodeControl.Action action, List<String> members) {
+        for (String member : members) {
+            if (action == NodeControl.Action.START) {
+                node(member).stepDown();
+                node(member).resetTimer();
+                onRestart.accept(node(member));
+            }
+            setRunning(member, action == NodeControl.Action.START);
+        }
+    }
+
     /** Makes the others forget a member, which falls silent. */
     void remove(String member) {
         nodes.remove(node(member).id);
@@ -117,6 +143,10 @@ final class ScriptedCluster implements RunClock, MessagePath, AutoCloseable {
     void observe(Message message) {
         nemesis.observe(RoutedMessage.of(message));
         safety.observe(RoutedMessage.of(message));
+    }
+
+    void propose(long number) {
+        faults.pass(RoutedMessage.of(node("b").to(0xa, MessageType.MsgProp).setIndex(number).build()), this);
     }
 
     boolean hasRuleFor(Message message) {
@@ -146,6 +176,9 @@ final class ScriptedCluster implements RunClock, MessagePath, AutoCloseable {
         for (Message message = inFlight.poll(); message != null; message = inFlight.poll()) {
             Node receiver = nodes.get(message.getTo());
             if (receiver != null && receiver.isRunning) {
+                if (safety.historyReport().isPresent()) {
+                    nemesis.delivered(RoutedMessage.of(message));
+                }
                 receiver.receive(message);
             }
         }
@@ -153,7 +186,7 @@ final class ScriptedCluster implements RunClock, MessagePath, AutoCloseable {
 
     @Override
     public CompletionStage<Void> send(Message message) {
-        inFlight.add(message);
+        (message.getType() == MessageType.MsgProp ? proposals : inFlight).add(message);
         return RaftCallback.ACCEPTED;
     }
 
@@ -168,7 +201,7 @@ final class ScriptedCluster implements RunClock, MessagePath, AutoCloseable {
         faults.close();
     }
 
-    private final class Node {
+    final class Node {
         final long id;
 
         /** The term of each entry. */
@@ -241,6 +274,10 @@ final class ScriptedCluster implements RunClock, MessagePath, AutoCloseable {
         void enter(long newTerm) {
             term = newTerm;
             vote = 0;
+            stepDown();
+        }
+
+        void stepDown() {
             isLeader = false;
             votes.clear();
             matched.clear();
@@ -250,7 +287,8 @@ final class ScriptedCluster implements RunClock, MessagePath, AutoCloseable {
             if (message.getTerm() > term) {
                 enter(message.getTerm());
             }
-            if (message.getTerm() < term || message.getReject()) {
+            boolean isStale = message.getTerm() < term && !(countsOldVotes && message.getType() == MsgVoteResp);
+            if (isStale || message.getReject()) {
                 return;
             }
             switch (message.getType()) {
@@ -277,7 +315,7 @@ final class ScriptedCluster implements RunClock, MessagePath, AutoCloseable {
             int index = (int) request.getIndex();
             for (Entry entry : request.getEntriesList()) {
                 index++;
-                if (index > lastIndex() || log.get(index) != entry.getTerm()) {
+                if (alwaysTruncates || index > lastIndex() || log.get(index) != entry.getTerm()) {
                     log.subList(index, log.size()).clear();
                     log.add(entry.getTerm());
                 }

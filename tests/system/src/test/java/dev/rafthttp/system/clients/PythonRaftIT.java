@@ -42,14 +42,14 @@ class PythonRaftIT extends RaftStoreChecks {
                 .python(
                         Checkout.resolve("tests/planted-bugs/measure.py"),
                         "--seeds=3",
-                        "--require=2",
-                        "double-vote",
-                        "any-log",
-                        "minority")
+                        "--require=1",
+                        "figure-8",
+                        "lost-vote",
+                        "early-apply")
                 .env("RAFTHTTP", Jvm.launcher(directory, List.of()))
                 .check();
 
-        assertThat(table).contains("single-vote", "leader-completeness");
+        assertThat(table).contains("commit-quorum", "single-vote", "state-machine-safety");
     }
 
     @Override
