@@ -324,7 +324,8 @@ public final class Nemesis {
                 Thread.currentThread().interrupt();
                 checkCanceled();
             } catch (Exception e) {
-                String problem = " " + String.join(", ", members) + ": " + Failures.brief(e);
+                String cause = e instanceof RemoteRun.CommandFailure ? e.getMessage() : Failures.brief(e);
+                String problem = " " + String.join(", ", members) + ": " + cause;
                 throw action == NodeControl.Action.KILL
                         ? RunFailure.inconclusive("the test failed to kill" + problem)
                         : new RunFailure(Outcome.NODE_STOPPED, "the test failed to start" + problem);

@@ -3,7 +3,6 @@ package dev.rafthttp.admin.nemesis;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.internal.http.ConnectionWatch;
-import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,6 +42,13 @@ final class RemoteRun implements NodeControl {
     private record Command(Action action, List<String> members) {}
 
     private record Result(Optional<String> error) {}
+
+    /** The error of the test's function, in the words of its own language. */
+    static final class CommandFailure extends Exception {
+        CommandFailure(String error) {
+            super(error);
+        }
+    }
 
     /** @param onEnd called when the run has ended */
     RemoteRun(
@@ -113,13 +119,13 @@ final class RemoteRun implements NodeControl {
 
     /** Waits as long as the test's function takes. If the test ends instead, that cancels the run. */
     @Override
-    public void perform(Action action, List<String> members) throws IOException, InterruptedException {
+    public void perform(Action action, List<String> members) throws CommandFailure, InterruptedException {
         respond(HttpStatus.OK_200, new Command(action, members));
         while (!nemesis.isCanceled()) {
             Result result = results.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
             if (result != null) {
                 if (result.error.isPresent()) {
-                    throw new IOException(result.error.get());
+                    throw new CommandFailure(result.error.get());
                 }
                 return;
             }
