@@ -100,10 +100,12 @@ class Cluster:
             try:
                 for name in response["members"]:
                     actions[response["action"]](name)
-            except Exception as error:
+            except BaseException as error:  # The run waits for a result, also after pytest.fail or Ctrl-C.
                 cause, result = error, {"error": f"{error!r:.1000}"}
             response = self._process.request("POST", "/v1/nemesis/resume", result)
-        return _check(response, cause)
+        if cause is None or isinstance(cause, Exception):
+            return _check(response, cause)
+        raise cause
 
     def close(self) -> None:
         """Stops the sidecars. Raises AssertionError on a safety violation that `run_nemesis` has not raised."""

@@ -19,8 +19,10 @@ final class Coverage {
         MEMBERSHIP_CHANGE("election-quorum and commit-quorum, since the voters changed"),
         REPLACED_MEMBER("the rules on a member's earlier state, when it reconnected after the voters had changed"),
         UNSEEN_ELECTION("election-quorum, commit-quorum and consistency-check, for a leader whose election was not seen"),
+        SHARED_TERM("commit-quorum and consistency-check, for the entries of a term that may have had several leaders"),
+        OLD_TERM("all rules on messages of terms before the last " + Elections.MAX_TERMS),
         EARLIER_DATA("commit-quorum and consistency-check, for entries from before the test cluster"),
-        UNREADABLE_ENTRIES("consistency-check, up to entries or snapshots that lack an index or a term");
+        UNREADABLE_ENTRIES("consistency-check, up to entries or snapshots whose index or term cannot be read");
 
         private final String description;
 

@@ -59,6 +59,9 @@ final class HistoryRules {
 
     void sent(MemberHistory from, MemberHistory to, Message message, Seen seen) {
         boolean isReliable = !SafetyChecker.isUnchecked(message) && elections.isRetained(seen.term());
+        if (seen.term() > 0 && !elections.isRetained(seen.term())) {
+            coverage.suspend(Suspension.OLD_TERM);
+        }
         if (GroupChecker.hasSharedTerm(message)) {
             elections.allowSeveralLeaders(seen.term());
         }
@@ -74,20 +77,15 @@ final class HistoryRules {
                 }
                 detectMembershipChange(message);
             }
-            case MsgSnap -> {
-                // MicroRaft's followers send snapshots too.
-                Candidacy sender = elections.of(from, seen.term());
-                if (isReliable && sender.leads != null) {
-                    announcedCommit(sender, message.getSnapshot().getMetadata().getIndex(), seen);
-                }
-            }
             case MsgVoteResp -> respondedToCandidate(from, to, message, seen, isReliable);
             case MsgAppResp, MsgHeartbeatResp -> {
                 if (!message.getReject()) {
                     acknowledged(from, to, message, seen, isReliable);
                 }
             }
-            default -> {}
+            default -> {
+                // A snapshot proves nothing. MicroRaft's followers send them, and hashicorp/raft restores a backup as one.
+            }
         }
     }
 
@@ -108,14 +106,13 @@ final class HistoryRules {
     void connected(MemberHistory member, Start start) {
         List<Follower> asFollower =
                 elections.leaders().map(leader -> leader.follower(member)).toList();
-        if (member.hasConnected && start != Start.RECOVERED && coverage.has(Suspension.MEMBERSHIP_CHANGE)) {
+        if (member.storedTerm != null && start != Start.RECOVERED && coverage.has(Suspension.MEMBERSHIP_CHANGE)) {
             // It may have been removed, and may return under the same ID with no data or with another member's.
             coverage.suspend(Suspension.REPLACED_MEMBER);
             member.storedTerm = null;
             member.assumedTerm = elections.highestTerm();
             asFollower.forEach(follower -> follower.acknowledged = null);
         } else if (start == Start.UNKNOWN) {
-            member.hasConnected = true;
             return;
         }
         member.storedTermAtRestart = member.storedTerm;
@@ -209,11 +206,13 @@ final class HistoryRules {
         if (response.getReject()) {
             return;
         }
-        if (!matchesRequest) {
-            // A Raft that matches responses to calls may fill in the term before it adopts the candidate's.
-            elections.candidacies()
-                    .filter(asked -> asked.member.equals(candidate) && asked.pendingVoters.contains(voter))
-                    .forEach(asked -> asked.votes.add(voter));
+        // A Raft that matches responses to calls may fill in the term before it adopts the candidate's.
+        List<Candidacy> possible = elections.candidacies()
+                .filter(asked -> asked.member.equals(candidate) && asked.pendingVoters.contains(voter))
+                .filter(asked -> !matchesRequest || asked.term > seen.term())
+                .toList();
+        if (!matchesRequest || !possible.isEmpty()) {
+            possible.forEach(asked -> asked.votes.add(voter));
             return;
         }
         voter.voters.add(candidate.id);
@@ -252,6 +251,9 @@ final class HistoryRules {
             firstLeaderTerm = Math.min(firstLeaderTerm, leader.term);
             leader.isElected = leader.request != null && leader.request.last().term() < leader.term;
             checkElectionQuorum(leader, seen);
+            if (GroupChecker.hasSharedTerm(message) && leader.request != null && elections.authorOf(leader.term) == null) {
+                coverage.suspend(Suspension.SHARED_TERM);
+            }
         }
         checkDurableTerm(member, seen);
         member.recordStoredTerm(seen);
@@ -370,7 +372,9 @@ final class HistoryRules {
         long last = append.getIndex() + append.getEntriesCount();
         // WIRE: openraft's log starts at 0.
         int zeroth = append.getIndex() == 0 && last > 0 && append.getEntries(0).getIndex() == 0 ? 1 : 0;
-        if (zeroth + readable.size() < append.getEntriesCount()) {
+        // WIRE: a deposed leader of hashicorp/raft can send its successor's entries as its own.
+        boolean hasLaterEntry = readable.stream().anyMatch(entry -> entry.getTerm() > append.getTerm());
+        if (zeroth + readable.size() < append.getEntriesCount() || hasLaterEntry) {
             coverage.suspend(Suspension.UNREADABLE_ENTRIES);
             member.assumedIndex = Math.max(member.assumedIndex, last);
         }
@@ -419,14 +423,21 @@ final class HistoryRules {
             return;
         }
         // Index 0 only informs a stale leader of the term. A snapshot's index may only confirm one of its chunks.
-        if (!isReliable || seen.type() != MessageType.MsgAppResp || response.getIndex() <= from.snapshotIndex) {
+        if (!isReliable || response.getIndex() <= from.snapshotIndex) {
+            return;
+        }
+        Follower follower = leader.follower(from);
+        if (seen.type() == MessageType.MsgHeartbeatResp) {
+            // It may confirm the heartbeat's previous entry, but promises nothing about storage.
+            if (response.getIndex() == follower.heartbeatIndex) {
+                checkConsistency(leader, from, acknowledgement, append);
+            }
             return;
         }
         checkDurableTerm(from, seen);
         from.recordStoredTerm(seen);
         checkCurrentLeader(leader, from, acknowledgement, append);
         checkConsistency(leader, from, acknowledgement, append);
-        Follower follower = leader.follower(from);
         if (follower.acknowledged == null || response.getIndex() > follower.acknowledged.index()) {
             follower.acknowledged = acknowledgement;
         }

@@ -40,8 +40,6 @@ final class MemberHistory {
     /** It may have any entry up to this term. */
     long assumedTerm;
 
-    boolean hasConnected;
-
     MemberHistory(MemberId id) {
         this.id = id;
         voters.add(id);

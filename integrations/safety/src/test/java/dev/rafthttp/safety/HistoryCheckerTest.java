@@ -104,6 +104,17 @@ class HistoryCheckerTest {
         assertLegal(ELECTION_QUORUM);
     }
 
+    @Test
+    void shouldCountVotesThatEachStateVotersPreviousTerm() {
+        campaign(B, 3, at(3, 2), C);
+        send(message(MsgVoteResp, C, B, 2));
+        campaign(B, 4, at(3, 2), C);
+        deliver(message(MsgVoteResp, C, B, 3));
+        send(message(MsgHeartbeat, B, C, 4));
+
+        assertLegal(ELECTION_QUORUM);
+    }
+
     // commit-quorum
 
     @Test
@@ -310,7 +321,7 @@ class HistoryCheckerTest {
         send(ack(B, A, 2, 4));
 
         assertViolated(CONSISTENCY_CHECK, "b acknowledged entry 4");
-        assertSuspended("lack an index");
+        assertSuspended("cannot be read");
     }
 
     @Test
@@ -320,6 +331,21 @@ class HistoryCheckerTest {
         IntStream.range(0, gaps).forEach(i -> replicate(append(A, B, 2, at(3 + 2L * i, 2), 2)));
 
         assertLegal(CONSISTENCY_CHECK);
+    }
+
+    @Test
+    void shouldAcceptLaterTermsEntryFromDeposedLeader() {
+        replicate(unchecked(append(A, B, 2, at(3, 2), 3)));
+
+        assertThat(violations).isEmpty();
+    }
+
+    @Test
+    void shouldReportHeartbeatResponseThatConfirmsMissingEntry() {
+        deliver(message(MsgHeartbeat, A, C, 2).setIndex(3).setLogTerm(2));
+        send(message(MessageType.MsgHeartbeatResp, C, A, 2).setIndex(3));
+
+        assertViolated(CONSISTENCY_CHECK, "never received entry 2");
     }
 
     // current-leader
@@ -447,7 +473,8 @@ class HistoryCheckerTest {
         elect(B, 1_000, at(3, 2), C);
         announce(B, 1_000, 3);
 
-        assertLegal(COMMIT_QUORUM);
+        assertThat(violations).isEmpty();
+        assertSuspended("before the last 256");
     }
 
     /** Member c writes its own entry 2 in term 3, and is then elected for term 4. */

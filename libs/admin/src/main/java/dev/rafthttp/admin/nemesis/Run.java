@@ -115,7 +115,7 @@ final class Run {
         }
     }
 
-    /** Leaves the test its nodes running, even if the run has failed during a restart. */
+    /** Starts the nodes that are down because the run failed between a kill and a start. */
     private void startKilledNodes() {
         nodes.endRestarts();
         if (!down.isEmpty()) {

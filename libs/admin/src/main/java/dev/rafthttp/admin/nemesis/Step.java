@@ -259,19 +259,12 @@ public enum Step {
         void apply(Run run) throws RunFailure {
             MemberId follower = run.anyFollower();
             run.note("deliver an earlier append to %s again, and send it no other until it campaigns", follower);
-            RoutedMessage append = run.awaitMessage(
-                            is(MsgApp).and(to(follower)).and(each -> each.message().getEntriesCount() > 0), ELECTION)
-                    .orElse(null);
+            RoutedMessage append = awaitOutdatedAppend(run, follower).orElse(null);
             if (append == null) {
-                run.goal(false, "it was sent no entry");
+                run.goal(false, "it acknowledged no later entry");
                 return;
             }
-            long last = append.message().getIndex() + append.message().getEntriesCount();
-            run.goal(
-                    run.awaitLeader(
-                            leader -> Math.min(leader.commit(), leader.matched().getOrDefault(follower, 0L)) > last,
-                            ELECTION),
-                    "it acknowledged no later entry");
+            run.goal(run.awaitLeader(leader -> leader.commit() > lastIndex(append), ELECTION), "no later entry was committed");
             run.isolate(run.leader(), dropReplication().to(follower), drop(MsgVote, MsgPreVote).from(follower));
             // Let the appends in flight arrive first.
             run.pause(0.25);
@@ -281,6 +274,28 @@ public enum Step {
             long term = append.message().getTerm();
             Predicate<RoutedMessage> revealsLog = is(MsgVote).or(is(MsgPreVote).and(after(term + 1)));
             run.goal(run.awaitMessage(from(follower).and(revealsLog), ELECTION).isPresent(), "it did not campaign");
+        }
+
+        /** Returns an append after which the follower has acknowledged further entries. */
+        private Optional<RoutedMessage> awaitOutdatedAppend(Run run, MemberId follower) throws RunFailure {
+            Predicate<RoutedMessage> isOutdated = append -> run.currentLeader().matched().getOrDefault(follower, 0L) > lastIndex(append);
+            // Many followers ignore an append that starts below their commit index, so try to keep that from advancing.
+            run.setRules(hold(MsgAppResp));
+            run.capture(is(MsgApp).and(to(follower)).and(each -> each.message().getEntriesCount() > 0));
+            if (!run.await(() -> run.captured().stream().anyMatch(isOutdated), 0.5)) {
+                // This leader waits for each response.
+                run.setRules();
+                run.release();
+                run.await(() -> run.captured().stream().anyMatch(isOutdated), ELECTION);
+            }
+            Optional<RoutedMessage> append = run.captured().stream().filter(isOutdated).findFirst();
+            run.setRules(dropReplication().to(follower), drop(MsgVote, MsgPreVote).from(follower));
+            run.release();
+            return append;
+        }
+
+        private long lastIndex(RoutedMessage append) {
+            return append.message().getIndex() + append.message().getEntriesCount();
         }
     },
 
@@ -302,7 +317,7 @@ public enum Step {
             List<FaultRule> rules = new ArrayList<>();
             run.followers().stream().map(drop(MsgVote, MsgPreVote)::from).forEach(rules::add);
             // An entry that all members have may be committed in any term.
-            rules.add(drop(MsgApp).to(run.anyFollower()));
+            rules.add(drop().to(run.anyFollower()));
             run.setRules(rules);
             run.capture(is(MsgApp).and(after(term)).and(each -> endsInEarlierTerm(each.message())));
             run.goal(
