@@ -14,7 +14,7 @@ import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
-import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.SidecarLauncher;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -64,15 +64,13 @@ class PrometheusIT {
     }
 
     private ChildProcess sidecar(String id, URI node) {
-        List<String> options = List.of(
-                "sidecar",
-                "--member-id=" + id,
-                "--cluster-id=1",
-                "--peer=a=" + peerA,
-                "--peer=b=" + peerB,
-                "--listen-node=" + node,
-                "--snapshot-dir=" + TestDirectories.create(directory.resolve("sidecar-" + id)));
-        return Jvm.rafthttp(options).start(directory.resolve("sidecar-" + id + ".log"));
+        return SidecarLauncher.member(id, "1")
+                .peer("a", peerA)
+                .peer("b", peerB)
+                .listenNode(node)
+                .snapshotDir(TestDirectories.create(directory.resolve("sidecar-" + id)))
+                .fromClassPath()
+                .start(directory.resolve("sidecar-" + id + ".log"));
     }
 
     private void attachNode(ChildProcess sidecar, String id, URI api) throws InterruptedException {

@@ -11,7 +11,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
-import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.SidecarLauncher;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.nio.file.Path;
@@ -38,7 +38,7 @@ class SidecarMemberIT extends JavaMemberInterop<SidecarFollower> {
 
     private final URI node = FreeUrls.next();
     private final List<ChildProcess> sidecars = new ArrayList<>();
-    private List<String> command = List.of();
+    private Command command;
 
     @Override
     Optional<PeerTls> tls(String name) {
@@ -53,15 +53,12 @@ class SidecarMemberIT extends JavaMemberInterop<SidecarFollower> {
 
     @Override
     SidecarFollower javaMember(String name, Founders founders) {
-        List<String> options = new ArrayList<>(List.of(
-                "sidecar",
-                "--name=" + name,
-                "--peer-dialect=etcd",
-                "--server-version=" + release.version(),
-                "--listen-node=" + node,
-                "--snapshot-dir=" + directory.resolve("sidecar-snapshots")));
-        options.addAll(founders.options());
-        command = Jvm.rafthttp(options).words();
+        command = SidecarLauncher.named(name)
+                .listenNode(node)
+                .snapshotDir(directory.resolve("sidecar-snapshots"))
+                .options("--peer-dialect=etcd", "--server-version=" + release.version())
+                .options(founders.options())
+                .fromClassPath();
         startSidecar();
         return new SidecarFollower(name, founders, node, snapshotData());
     }
@@ -71,7 +68,7 @@ class SidecarMemberIT extends JavaMemberInterop<SidecarFollower> {
     }
 
     private void startSidecar() {
-        sidecars.add(Command.of(command).start(directory.resolve("sidecar.log")));
+        sidecars.add(command.start(directory.resolve("sidecar.log")));
     }
 
     @AfterEach

@@ -21,6 +21,9 @@ public final class Jvm {
     /** JVM options for short-lived processes. */
     public static final List<String> QUICK = List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
 
+    /** Enables the C2 compiler, whose intrinsics for SHA-256 and AES-GCM speed up large snapshots and TLS. */
+    public static final String C2 = "-XX:TieredStopAtLevel=4";
+
     private static final String CLASS_PATH = System.getProperty("java.class.path");
 
     private static final String LOG_CONFIGURATION = "-Dlogback.configurationFile=dev/rafthttp/testkit/logback.xml";

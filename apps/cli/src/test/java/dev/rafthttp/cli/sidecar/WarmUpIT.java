@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.SidecarLauncher;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -40,13 +41,12 @@ class WarmUpIT {
     }
 
     private ChildProcess startSidecar() {
-        return start(
-                "sidecar",
-                "--member-id=1",
-                "--cluster-id=1",
-                "--peer=1=" + FreeUrls.next(),
-                "--listen-node=" + api,
-                "--log-level=debug");
+        return start(SidecarLauncher.member("1", "1")
+                .peer("1", FreeUrls.next())
+                .listenNode(api)
+                .options("--log-level=debug")
+                .arguments()
+                .toArray(String[]::new));
     }
 
     private void assertMessagePathIsLoaded() throws IOException {

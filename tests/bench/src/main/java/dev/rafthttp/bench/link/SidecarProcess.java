@@ -6,6 +6,7 @@ import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.SidecarLauncher;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -13,7 +14,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -35,31 +35,25 @@ public final class SidecarProcess implements AutoCloseable {
 
     private final ChildProcess process;
 
-    /** Starts the sidecar for one member. See {@link #command}. */
+    /** Starts the sidecar for one member. See {@link #launcher}. */
     SidecarProcess(int index, List<URI> peers) {
-        process = command(CHECKOUT_LAUNCHER, index, peers, node)
+        process = launcher(index, peers, node)
+                .fromScript(CHECKOUT_LAUNCHER)
                 .in(directory.path())
                 .startInherited();
     }
 
     /**
-     * Returns the command that starts a member's sidecar.
+     * Returns a member's sidecar with the options that all benchmarks use.
      *
      * @param peers the peer URLs of all members, in member ID order starting at 1
      * @param api the node API URL
      */
-    public static Command command(Path launcher, int index, List<URI> peers, URI api) {
-        List<Object> words = new ArrayList<>(List.of(
-                launcher,
-                "sidecar",
-                "--member-id=" + (index + 1),
-                "--cluster-id=" + Long.toHexString(CLUSTER),
-                "--listen-node=" + api,
-                "--log-level=warn"));
-        for (int i = 0; i < peers.size(); i++) {
-            words.add("--peer=" + (i + 1) + "=" + peers.get(i));
-        }
-        return Command.of(words);
+    public static SidecarLauncher launcher(int index, List<URI> peers, URI api) {
+        return SidecarLauncher.member(Integer.toHexString(index + 1), Long.toHexString(CLUSTER))
+                .peers(peers)
+                .listenNode(api)
+                .options("--log-level=warn");
     }
 
     public ProcessHandle handle() {

@@ -11,6 +11,8 @@ import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.SidecarLauncher;
+import dev.rafthttp.testkit.StoreLauncher;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -140,13 +142,12 @@ final class GoStore implements Store {
     private void startWithSidecars(Path launcher, boolean isCompressed) {
         for (int i = 0; i < MEMBERS; i++) {
             URI api = FreeUrls.next();
-            List<String> words = new ArrayList<>(
-                    SidecarProcess.command(launcher, i, peerUrls, api).words());
-            words.add("--listen-peer-urls=" + listenUrls.get(i));
+            SidecarLauncher sidecar =
+                    SidecarProcess.launcher(i, peerUrls, api).options("--listen-peer-urls=" + listenUrls.get(i));
             if (isCompressed) {
-                words.add("--peer-compression=zstd");
+                sidecar.options("--peer-compression=zstd");
             }
-            startProxy(i, Command.of(words));
+            startProxy(i, sidecar.fromScript(launcher));
             startNode(i, peerUrls, api.toString());
         }
     }
@@ -186,18 +187,9 @@ final class GoStore implements Store {
         String members = IntStream.range(0, MEMBERS)
                 .mapToObj(i -> (i + 1) + "=" + urls.get(i))
                 .collect(Collectors.joining(","));
-        List<Object> words = new ArrayList<>(List.of(
-                program,
-                "--id=" + id,
-                "--cluster=1",
-                "--members=" + members,
-                "--node=" + transport,
-                "--data=" + directory.path().resolve(id),
-                "--listen=" + clientUrls.get(index).getAuthority()));
-        if (kind == StoreKind.GO_SIDECAR_UNMERGED) {
-            words.add("--merge=false");
-        }
-        nodeCommands.add(Command.of(words)
+        List<String> options = kind == StoreKind.GO_SIDECAR_UNMERGED ? List.of("--merge=false") : List.of();
+        nodeCommands.add(new StoreLauncher(id, directory.path().resolve(id), clientUrls.get(index))
+                .command(program, transport, members, options)
                 .env("PEER_LISTEN_ADDRESS", listenUrls.get(index).getAuthority()));
         nodes.add(launchNode(index));
     }

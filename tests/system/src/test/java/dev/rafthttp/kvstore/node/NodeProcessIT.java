@@ -14,7 +14,7 @@ import dev.rafthttp.kvstore.load.WriteStats;
 import dev.rafthttp.kvstore.load.WriterPool;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.FreeUrls;
-import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.SidecarLauncher;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -314,20 +314,18 @@ class NodeProcessIT {
     }
 
     private void startSidecar(String name) throws IOException {
-        List<String> options = new ArrayList<>(List.of(
-                "sidecar",
-                "--name=" + name,
-                "--initial-cluster=" + initialCluster,
-                "--listen-node=" + sidecarUrl(name),
-                "--snapshot-dir=" + directory.resolve("snapshots-" + name)));
+        SidecarLauncher sidecar = SidecarLauncher.named(name)
+                .options("--initial-cluster=" + initialCluster)
+                .listenNode(sidecarUrl(name))
+                .snapshotDir(directory.resolve("snapshots-" + name));
         if (hasTls(name)) {
-            options.addAll(List.of(
+            sidecar.options(
                     "--node-cert-file=" + directory.resolve("certificate.pem"),
                     "--node-key-file=" + directory.resolve("key.pem"),
-                    "--node-token-file=" + directory.resolve("token")));
+                    "--node-token-file=" + directory.resolve("token"));
         }
         Path log = directory.resolve("sidecar-" + name + ".log");
-        sidecars.put(name, Jvm.rafthttp(List.of("-Xmx128m"), options).start(log));
+        sidecars.put(name, sidecar.fromClassPath("-Xmx128m").start(log));
     }
 
     private static boolean hasTls(String name) {

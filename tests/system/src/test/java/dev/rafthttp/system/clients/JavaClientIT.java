@@ -21,11 +21,11 @@ import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.testkit.SidecarLauncher;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -193,16 +193,12 @@ class JavaClientIT {
     }
 
     private ChildProcess sidecar(MemberId member, URI node, String... options) {
-        List<String> arguments = new ArrayList<>(List.of(
-                "sidecar",
-                "--member-id=" + member,
-                "--cluster-id=1",
-                "--peer=" + member + "=" + peers.get(member).get(0),
-                "--listen-node=" + node,
-                "--snapshot-dir=" + directory.resolve("snapshots-" + member)));
-        arguments.addAll(List.of(options));
-        // Enable the C2 compiler, which has intrinsics for SHA-256.
-        return Jvm.rafthttp(List.of("-Xmx128m", "-XX:TieredStopAtLevel=4"), arguments)
+        return SidecarLauncher.member(member.toString(), "1")
+                .peer(member.toString(), peers.get(member).get(0))
+                .listenNode(node)
+                .snapshotDir(directory.resolve("snapshots-" + member))
+                .options(options)
+                .fromClassPath("-Xmx128m", Jvm.C2)
                 .start(directory.resolve(member + ".log"));
     }
 

@@ -33,7 +33,7 @@ class PythonClientIT {
     @Test
     void shouldPassItsTests() throws IOException {
         // Without the C2 compiler's intrinsics, sending the large snapshot over TLS takes minutes.
-        Path rafthttp = Jvm.launcher(directory, List.of("-Xmx128m", "-XX:TieredStopAtLevel=4"));
+        Path rafthttp = Jvm.launcher(directory, List.of("-Xmx128m", Jvm.C2));
 
         Command.Result result = environment
                 .python("-m", "unittest", "discover", "--verbose", "--start-directory", CLIENT.resolve("tests"))

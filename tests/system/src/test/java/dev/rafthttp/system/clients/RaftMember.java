@@ -13,6 +13,8 @@ import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.testkit.RawConnection;
+import dev.rafthttp.testkit.SidecarLauncher;
+import dev.rafthttp.testkit.StoreLauncher;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -78,7 +80,7 @@ final class RaftMember implements AutoCloseable {
     }
 
     void startSidecar(String... extraArgs) {
-        startSidecar(rafthttp(sidecarArguments(peers, extraArgs)));
+        startSidecar(launcher(peers, extraArgs).fromClassPath(HEAP));
     }
 
     /**
@@ -86,46 +88,39 @@ final class RaftMember implements AutoCloseable {
      * snapshots.
      */
     void startOptimizedSidecar(String... extraArgs) {
-        startSidecar(Jvm.rafthttp(List.of(HEAP, "-XX:TieredStopAtLevel=4"), sidecarArguments(peers, extraArgs)));
+        startSidecar(launcher(peers, extraArgs).fromClassPath(HEAP, Jvm.C2));
     }
 
     /** Starts the sidecar with the given advertised peer URL, such as that of a proxy. */
     void startSidecar(URI advertised) {
-        startSidecar(rafthttp(sidecarArguments(advertised)));
+        startSidecar(launcher(advertised).fromClassPath(HEAP));
     }
 
     /** Starts the sidecar in a network namespace. The node must connect over a Unix socket. */
     void startSidecar(Loopback network, String... extraArgs) {
         startSidecar(Command.of(
-                network.command(rafthttp(sidecarArguments(peers, extraArgs)).words())));
+                network.command(launcher(peers, extraArgs).fromClassPath(HEAP).words())));
     }
 
     /** Starts the sidecar from a different build, using the same directories. */
-    void startSidecar(Path launcher, String... extraArgs) {
-        List<String> command = new ArrayList<>(List.of(launcher.toString()));
-        command.addAll(sidecarArguments(peers, extraArgs));
-        startSidecar(Command.of(command).env("JAVA_OPTS", HEAP).env("XDG_CACHE_HOME", directory.resolve("cache")));
+    void startSidecar(Path script, String... extraArgs) {
+        startSidecar(launcher(peers, extraArgs)
+                .fromScript(script)
+                .env("JAVA_OPTS", HEAP)
+                .env("XDG_CACHE_HOME", directory.resolve("cache")));
     }
 
     private void startSidecar(Command command) {
         sidecar = command.start(directory.resolve("sidecar.log"));
     }
 
-    private static Command rafthttp(List<String> arguments) {
-        return Jvm.rafthttp(List.of(HEAP), arguments);
-    }
-
-    private List<String> sidecarArguments(URI advertised, String... extraArgs) {
-        List<String> arguments = new ArrayList<>(List.of(
-                "sidecar",
-                "--member-id=" + id,
-                "--cluster-id=1",
-                "--peer=" + id + "=" + advertised,
-                "--listen-peer-urls=" + peers,
-                "--listen-node=" + sidecarUrl,
-                "--snapshot-dir=" + directory.resolve("snapshots")));
-        arguments.addAll(List.of(extraArgs));
-        return arguments;
+    private SidecarLauncher launcher(URI advertised, String... extraArgs) {
+        return SidecarLauncher.member(id, StoreLauncher.CLUSTER_ID)
+                .peer(id, advertised)
+                .options("--listen-peer-urls=" + peers)
+                .listenNode(sidecarUrl)
+                .snapshotDir(directory.resolve("snapshots"))
+                .options(extraArgs);
     }
 
     /** Opens a session in place of the node, retrying until the sidecar has started. */
@@ -179,16 +174,9 @@ final class RaftMember implements AutoCloseable {
 
     /** Starts the node. {@code members} is a comma-separated list of {@code ID=URL} pairs. */
     void startNode(Path program, String members, String... extraArgs) throws IOException {
-        List<String> command = new ArrayList<>(List.of(
-                program.toString(),
-                "--id=" + id,
-                "--cluster=1",
-                "--node=" + sidecarUrl,
-                "--members=" + members,
-                "--data=" + directory.resolve("data"),
-                "--listen=" + kvUrl.getAuthority()));
-        command.addAll(List.of(extraArgs));
-        node = Command.of(command).start(directory.resolve("node.log"));
+        node = new StoreLauncher(id, directory.resolve("data"), kvUrl)
+                .command(program, sidecarUrl.toString(), members, List.of(extraArgs))
+                .start(directory.resolve("node.log"));
     }
 
     /** Sends SIGTERM to both processes at the same time, and returns their exit statuses. */

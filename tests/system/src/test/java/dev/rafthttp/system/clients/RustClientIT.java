@@ -6,13 +6,13 @@ import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.SidecarLauncher;
 import dev.rafthttp.testkit.Toolchains;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -98,15 +98,11 @@ class RustClientIT {
 
     private ChildProcess start(String member, String... extraOptions) throws IOException {
         Path memberDirectory = Files.createDirectory(directory.resolve(member));
-        List<String> options = new ArrayList<>(List.of(
-                "sidecar",
-                "--member-id=" + member,
-                "--cluster-id=1",
-                "--snapshot-dir=" + memberDirectory.resolve("snapshots")));
-        options.addAll(peers);
-        options.addAll(List.of(extraOptions));
-        // Enable the C2 compiler, which has intrinsics for AES-GCM and SHA-256.
-        return Jvm.rafthttp(List.of("-Xmx128m", "-XX:TieredStopAtLevel=4"), options)
+        return SidecarLauncher.member(member, "1")
+                .snapshotDir(memberDirectory.resolve("snapshots"))
+                .options(peers)
+                .options(extraOptions)
+                .fromClassPath("-Xmx128m", Jvm.C2)
                 .start(memberDirectory.resolve("sidecar.log"));
     }
 }

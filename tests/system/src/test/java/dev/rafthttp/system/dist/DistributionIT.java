@@ -8,6 +8,7 @@ import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.Command.Result;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.SidecarLauncher;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -148,14 +149,11 @@ class DistributionIT {
 
     @Test
     void shouldStartWithZstdWhenTempDirectoryIsMissing() throws Exception {
-        Command sidecar = Command.of(
-                        home.resolve("bin/rafthttp"),
-                        "sidecar",
-                        "--name=a",
-                        "--initial-cluster=a=" + FreeUrls.next(),
-                        "--listen-node=" + FreeUrls.next(),
-                        "--snapshot-dir=" + directory.resolve("snapshots"),
-                        "--peer-compression=zstd")
+        Command sidecar = SidecarLauncher.named("a")
+                .options("--initial-cluster=a=" + FreeUrls.next(), "--peer-compression=zstd")
+                .listenNode(FreeUrls.next())
+                .snapshotDir(directory.resolve("snapshots"))
+                .fromScript(home.resolve("bin/rafthttp"))
                 .env("JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Djava.io.tmpdir=" + directory.resolve("absent"));
 
         try (ChildProcess running = sidecar.start(directory.resolve("zstd.log"))) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.SidecarLauncher;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -56,14 +57,12 @@ class HeapSizeIT {
     @Test
     void shouldWarnWhenExplicitHeapExceedsCgroupLimit() throws IOException {
         URI api = FreeUrls.next();
-        Object[] command = {
-            home.resolve("bin/rafthttp"),
-            "sidecar",
-            "--member-id=a",
-            "--cluster-id=1",
-            "--peer=a=" + FreeUrls.next(),
-            "--listen-node=" + api
-        };
+        Object[] command = SidecarLauncher.member("a", "1")
+                .peer("a", FreeUrls.next())
+                .listenNode(api)
+                .fromScript(home.resolve("bin/rafthttp"))
+                .words()
+                .toArray();
         try (Cgroup cgroup = new Cgroup(2000, LIMIT_BYTES);
                 ChildProcess sidecar = Distribution.command(home, cgroup.exec(command))
                         .env("JAVA_OPTS", "-Xmx1g")

@@ -13,6 +13,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.SidecarLauncher;
 import dev.rafthttp.testkit.Soak;
 import java.io.IOException;
 import java.net.URI;
@@ -86,21 +87,17 @@ class ResidentMemoryIT {
                 home,
                 "relay",
                 urls.get(6),
-                "relay",
-                "--member-ids=a=1,b=2",
-                "--initial-cluster=a=" + urls.get(0) + ",b=" + urls.get(1),
-                "--targets=a=" + urls.get(2) + ",b=" + urls.get(3));
+                List.of(
+                        "relay",
+                        "--cluster-id=1",
+                        "--member-ids=a=1,b=2",
+                        "--initial-cluster=a=" + urls.get(0) + ",b=" + urls.get(1),
+                        "--targets=a=" + urls.get(2) + ",b=" + urls.get(3)));
         for (int id = 1; id <= 2; id++) {
-            start(
-                    home,
-                    "sidecar " + id,
-                    urls.get(3 + id),
-                    "sidecar",
-                    "--member-id=" + id,
-                    "--peer=1=" + urls.get(0),
-                    "--peer=2=" + urls.get(1),
-                    "--peer-dialect=etcd",
-                    "--listen-peer-urls=" + urls.get(1 + id));
+            SidecarLauncher sidecar = SidecarLauncher.member(String.valueOf(id), "1")
+                    .peers(urls.subList(0, 2))
+                    .options("--peer-dialect=etcd", "--listen-peer-urls=" + urls.get(1 + id));
+            start(home, "sidecar " + id, urls.get(3 + id), sidecar.arguments());
         }
         Map<String, List<Long>> mib = new LinkedHashMap<>();
         try (SidecarClient leader = node(1);
@@ -143,9 +140,9 @@ class ResidentMemoryIT {
         }
     }
 
-    private void start(Path home, String name, URI api, String... arguments) {
-        List<String> all = new ArrayList<>(List.of(arguments));
-        all.addAll(List.of("--cluster-id=1", "--listen-node=" + api));
+    private void start(Path home, String name, URI api, List<String> arguments) {
+        List<String> all = new ArrayList<>(arguments);
+        all.add("--listen-node=" + api);
         ChildProcess process = Distribution.rafthttp(home, all).start(directory.resolve(name + ".log"));
         processes.put(name, process);
         process.awaitHealthy(api);

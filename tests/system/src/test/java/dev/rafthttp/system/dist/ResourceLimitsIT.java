@@ -18,6 +18,7 @@ import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.SidecarLauncher;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -154,19 +155,16 @@ class ResourceLimitsIT {
     }
 
     private ChildProcess start(int id, Stream<?> launcher) throws IOException {
-        Stream<String> arguments = Stream.of(
-                "sidecar",
-                "--member-id=" + id,
-                "--cluster-id=1",
-                "--peer=1=" + peers.get(0),
-                "--peer=2=" + peers.get(1),
-                "--listen-node=" + apis.get(id - 1));
+        List<String> arguments = SidecarLauncher.member(String.valueOf(id), "1")
+                .peers(peers)
+                .listenNode(apis.get(id - 1))
+                .arguments();
         JsonElement javaOptions = container.getAsJsonArray("env").asList().stream()
                 .filter(variable -> at(variable, "name").getAsString().equals("JAVA_OPTS"))
                 .findFirst()
                 .orElseThrow();
         Path workDirectory = Files.createTempDirectory(directory, "sidecar");
-        return Distribution.command(home, Stream.concat(launcher, arguments))
+        return Distribution.command(home, Stream.concat(launcher, arguments.stream()))
                 .in(workDirectory)
                 .env("JAVA_OPTS", at(javaOptions, "value").getAsString())
                 .start(workDirectory.resolve("log"));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.SidecarLauncher;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -14,7 +15,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.Arrays;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -138,8 +138,10 @@ class StartupCacheIT {
         URI peer = FreeUrls.next();
         URI api = FreeUrls.next();
         Path loaded = Files.createTempFile(directory, "loaded", "");
-        Command command = Distribution.rafthttp(
-                        home, List.of("sidecar", "--name=a", "--initial-cluster=a=" + peer, "--listen-node=" + api))
+        SidecarLauncher launcher = SidecarLauncher.named("a")
+                .options("--initial-cluster=a=" + peer)
+                .listenNode(api);
+        Command command = Distribution.rafthttp(home, launcher.arguments())
                 .env("JAVA_OPTS", options + " -Xlog:class+load:file=" + loaded + "::filecount=0");
         try (ChildProcess sidecar = command.start(Files.createTempFile(directory, "log", ""))) {
             sidecar.awaitHealthy(api);

@@ -8,6 +8,7 @@ import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.SidecarLauncher;
 import dev.rafthttp.testkit.Toolchains;
 import java.io.IOException;
 import java.net.URI;
@@ -59,14 +60,11 @@ class DocumentedCommandsIT {
      */
     private static void archiveClasses() throws Exception {
         URI node = FreeUrls.next();
-        Command command = Command.of(
-                        home.resolve("bin/rafthttp"),
-                        "sidecar",
-                        "--member-id=1",
-                        "--cluster-id=1",
-                        "--peer=1=" + FreeUrls.next(),
-                        "--listen-node=" + node,
-                        "--shutdown-grace=100ms")
+        Command command = SidecarLauncher.member("1", "1")
+                .peer("1", FreeUrls.next())
+                .listenNode(node)
+                .options("--shutdown-grace=100ms")
+                .fromScript(home.resolve("bin/rafthttp"))
                 .in(directory)
                 .env("JAVA_HOME", System.getProperty("java.home"))
                 .env("RAFTHTTP_JAVA_OPTS", JVM)

@@ -8,12 +8,11 @@ import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.ChildProcess;
-import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.SidecarLauncher;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,18 +22,12 @@ class HostNamesIT extends SidecarFixture {
     private ChildProcess start(String id, URI node, String dialect, String... peers) throws IOException {
         Path hosts = Files.writeString(
                 directory.resolve("hosts"), "127.0.0.1 localhost\n127.0.0.1 galera_etcd\n127.0.0.1 node.1\n");
-        ChildProcess sidecar = Jvm.rafthttp(
-                        List.of("-Xmx128m", "-Djdk.net.hosts.file=" + hosts),
-                        List.of(
-                                "sidecar",
-                                "--member-id=" + id,
-                                "--cluster-id=cafe",
-                                "--peer=" + peers[0],
-                                "--peer=" + peers[1],
-                                "--peer-dialect=" + dialect,
-                                "--server-version=3.4.23",
-                                "--listen-node=" + node,
-                                "--snapshot-dir=" + directory.resolve("snapshots-" + id)))
+        ChildProcess sidecar = SidecarLauncher.member(id, "cafe")
+                .options("--peer=" + peers[0], "--peer=" + peers[1])
+                .options("--peer-dialect=" + dialect, "--server-version=3.4.23")
+                .listenNode(node)
+                .snapshotDir(directory.resolve("snapshots-" + id))
+                .fromClassPath("-Xmx128m", "-Djdk.net.hosts.file=" + hosts)
                 .start(directory.resolve(id + ".log"));
         running.add(sidecar);
         return sidecar;

@@ -4,8 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.testkit.ChildProcess;
-import dev.rafthttp.testkit.Jvm;
-import java.util.List;
+import dev.rafthttp.testkit.SidecarLauncher;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -14,17 +13,13 @@ class LogIT extends SidecarFixture {
     @ParameterizedTest
     @ValueSource(strings = {"info", "debug"})
     void shouldLogNoWarningsOrJettyOutputOnStartup(String level) throws Exception {
-        ChildProcess sidecar = Jvm.rafthttp(
-                        List.of("-Xmx64m"),
-                        List.of(
-                                "sidecar",
-                                "--member-id=a",
-                                "--cluster-id=cafe",
-                                "--peer=a=" + peerA,
-                                "--listen-node=" + nodeA,
-                                // Include a "." segment, as resolving a relative path such as ./snapshots would.
-                                "--snapshot-dir=" + directory + "/./snapshots",
-                                "--log-level=" + level))
+        ChildProcess sidecar = SidecarLauncher.member("a", "cafe")
+                .peer("a", peerA)
+                .listenNode(nodeA)
+                // Include a "." segment, as resolving a relative path such as ./snapshots would.
+                .snapshotDir(directory.resolve("./snapshots"))
+                .options("--log-level=" + level)
+                .fromClassPath("-Xmx64m")
                 .start(directory.resolve("a.log"));
         running.add(sidecar);
         sidecar.awaitHealthy(nodeA);

@@ -10,8 +10,7 @@ import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.ChildProcess;
-import dev.rafthttp.testkit.Jvm;
-import java.util.List;
+import dev.rafthttp.testkit.SidecarLauncher;
 import org.junit.jupiter.api.Test;
 
 /** Sends SIGTERM to sidecar b while its node is attached. */
@@ -23,15 +22,13 @@ class ShutdownIT extends SidecarFixture {
     private TestNode node;
 
     private void startAndSignal(String grace) throws Exception {
-        sidecar = Jvm.rafthttp(List.of(
-                        "sidecar",
-                        "--member-id=b",
-                        "--cluster-id=cafe",
-                        "--peer=a=" + peerA,
-                        "--peer=b=" + peerB,
-                        "--listen-node=" + nodeB,
-                        "--snapshot-dir=" + directory.resolve("snapshots"),
-                        "--shutdown-grace=" + grace))
+        sidecar = SidecarLauncher.member("b", "cafe")
+                .peer("a", peerA)
+                .peer("b", peerB)
+                .listenNode(nodeB)
+                .snapshotDir(directory.resolve("snapshots"))
+                .options("--shutdown-grace=" + grace)
+                .fromClassPath()
                 .start(directory.resolve("log"));
         running.add(sidecar);
         sidecar.awaitHealthy(nodeB);

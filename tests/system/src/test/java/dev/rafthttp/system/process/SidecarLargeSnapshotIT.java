@@ -15,6 +15,7 @@ import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.testkit.NodeSocket;
+import dev.rafthttp.testkit.SidecarLauncher;
 import dev.rafthttp.testkit.TcpProxy;
 import java.io.OutputStream;
 import java.net.URI;
@@ -103,20 +104,15 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
     }
 
     private ChildProcess sidecar(String member, URI listen, URI node, int run) {
-        ChildProcess sidecar = Jvm.rafthttp(
-                        // Enable the C2 compiler, which has intrinsics for SHA-256.
-                        List.of("-Xmx64m", "-XX:TieredStopAtLevel=4"),
-                        List.of(
-                                "sidecar",
-                                "--member-id=" + member,
-                                "--cluster-id=cafe",
-                                "--peer=a=" + peerA,
-                                "--peer=b=" + linkToB,
-                                "--listen-peer-urls=" + listen,
-                                "--listen-node=" + node,
-                                // Use a long snapshot timeout, because a restart may be slow on a busy machine.
-                                "--peer-snapshot-timeout=5m",
-                                "--snapshot-dir=" + directory.resolve(member)))
+        ChildProcess sidecar = SidecarLauncher.member(member, "cafe")
+                .peer("a", peerA)
+                .peer("b", linkToB)
+                .options("--listen-peer-urls=" + listen)
+                .listenNode(node)
+                // Use a long snapshot timeout, because a restart may be slow on a busy machine.
+                .options("--peer-snapshot-timeout=5m")
+                .snapshotDir(directory.resolve(member))
+                .fromClassPath("-Xmx64m", Jvm.C2)
                 .start(directory.resolve(member + run + ".log"));
         running.add(0, sidecar);
         return sidecar.awaitHealthy(node);

@@ -14,6 +14,7 @@ import dev.rafthttp.system.stress.LibraryMember.ClosedStream;
 import dev.rafthttp.system.stress.Scenario.Stall;
 import dev.rafthttp.system.stress.Scenario.Topology;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.SidecarLauncher;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.transport.JettyRaftTransport;
 import dev.rafthttp.zstd.ZstdCompression;
@@ -83,7 +84,6 @@ final class Cluster implements AutoCloseable {
 
     private List<String> arguments() {
         List<String> arguments = scenario.topology() == Topology.SIDECAR ? sidecarArguments() : relayArguments();
-        arguments.add("--cluster-id=" + ID);
         arguments.add("--peer-unreachable-timeout=" + UNREACHABLE_TIMEOUT.toSeconds() + "s");
         if (scenario.compression()) {
             arguments.add("--peer-compression=zstd");
@@ -97,13 +97,11 @@ final class Cluster implements AutoCloseable {
     }
 
     private List<String> sidecarArguments() {
-        List<String> arguments = new ArrayList<>(List.of(
-                "sidecar",
-                "--member-id=" + hubAddress.id(),
-                "--peer-dialect=" + scenario.dialect().label(),
-                "--peer=" + hubAddress.id() + "=" + hubAddress.frontend()));
-        peerAddresses.forEach(peer -> arguments.add("--peer=" + peer.id() + "=" + peer.own()));
-        return arguments;
+        SidecarLauncher sidecar = SidecarLauncher.member(hubAddress.id().toString(), ID.toString())
+                .options("--peer-dialect=" + scenario.dialect().label())
+                .peer(hubAddress.id().toString(), hubAddress.frontend());
+        peerAddresses.forEach(peer -> sidecar.peer(peer.id().toString(), peer.own()));
+        return new ArrayList<>(sidecar.arguments());
     }
 
     private List<String> relayArguments() {
@@ -111,6 +109,7 @@ final class Cluster implements AutoCloseable {
         all.add(hubAddress);
         List<String> arguments =
                 new ArrayList<>(List.of("relay", "--follow-members=false", "--member-ids=" + byName(all, Address::id)));
+        arguments.add("--cluster-id=" + ID);
         arguments.add("--state-dir=" + directory.resolve("state"));
         if (scenario.topology() == Topology.RELAY_ALONE) {
             arguments.add("--initial-cluster=" + byName(all, Address::frontend));
