@@ -5,13 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.network.Pair.Load;
-import dev.rafthttp.network.Wan.Link;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.ReverseProxy;
 import dev.rafthttp.testkit.ReverseProxy.Configuration;
 import dev.rafthttp.testkit.ReverseProxy.Program;
 import dev.rafthttp.testkit.TcpProxy;
-import dev.rafthttp.testkit.Toolchains;
+import dev.rafthttp.testkit.WanLink.Profile;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
@@ -94,7 +93,7 @@ class SnapshotsIT {
     @Test
     void shouldDeliverHeartbeatsWhenSnapshotUsesMostBandwidth() throws IOException {
         Path data = data(30);
-        Pair pair = startWan(new Link(80, 0, 10)).push;
+        Pair pair = startWan(new Profile(80, 0, 10)).push;
 
         CompletableFuture<Void> heartbeats = pair.send(new Load(0, 0, 0), Duration.ofSeconds(30));
         report("10 Mbit/s link, 1 MB/s", pair, data, send(pair, data, MB));
@@ -117,7 +116,7 @@ class SnapshotsIT {
     @CsvSource({"100, 100", "1000, 200"})
     void shouldDeliverSnapshotInBothDialectsWhenLatencyIsHigh(int mbit, int megabytes) throws IOException {
         Path data = data(megabytes);
-        Wan wan = startWan(new Link(100, 0, mbit));
+        DistantPairs wan = startWan(new Profile(100, 0, mbit));
 
         report("100 ms, " + mbit + " Mbit/s, upload", wan.push, data, send(wan.push, data, 0));
         report("100 ms, " + mbit + " Mbit/s, single request", wan.etcd, data, send(wan.etcd, data, 0));
@@ -211,10 +210,8 @@ class SnapshotsIT {
         return pair;
     }
 
-    private Wan startWan(Link link) {
-        Path program = directory.resolve("wan");
-        Toolchains.go("tests/network/wan", "build", "-o", program, ".").check();
-        Wan wan = closeAfterTest(new Wan(program, link, directory));
+    private DistantPairs startWan(Profile link) throws IOException {
+        DistantPairs wan = closeAfterTest(new DistantPairs(link, directory));
         wan.connect();
         wan.pairs().forEach(Pair::awaitAttached);
         return wan;

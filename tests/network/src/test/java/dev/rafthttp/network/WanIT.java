@@ -4,9 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.network.Pair.Load;
-import dev.rafthttp.network.Wan.Link;
 import dev.rafthttp.testkit.Soak;
-import dev.rafthttp.testkit.Toolchains;
+import dev.rafthttp.testkit.WanLink.Profile;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,7 +34,7 @@ class WanIT {
     /** A load of 2.6 Mbit/s for each dialect. */
     private static final Load BULK = new Load(20, 16 << 10, 16 << 10);
 
-    private static final Link SATURATED = new Link(80, 0, 4);
+    private static final Profile SATURATED = new Profile(80, 0, 4);
 
     /** Allowance for scheduling delays on a busy machine. */
     private static final long SLACK_MILLIS = 2_000;
@@ -43,7 +42,7 @@ class WanIT {
     @TempDir
     private Path directory;
 
-    private final List<Wan> wans = new ArrayList<>();
+    private final List<DistantPairs> wans = new ArrayList<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
     /** Round-trip times in milliseconds, as measured by the transport and by ping. */
@@ -70,24 +69,22 @@ class WanIT {
      *     and etcd dialects
      */
     private record Result(
-            Link link, RoundTrip idle, RoundTrip loaded, Counts push, Counts etcd, List<Long> reportMillis) {}
+            Profile link, RoundTrip idle, RoundTrip loaded, Counts push, Counts etcd, List<Long> reportMillis) {}
 
     @AfterEach
     void close() {
         threads.shutdownNow();
-        wans.parallelStream().forEach(Wan::close);
+        wans.parallelStream().forEach(DistantPairs::close);
     }
 
     @Test
     void shouldKeepStreamsOpenWhenLinksAreSlowLossyOrSaturated() throws Exception {
-        Path program = directory.resolve("wan");
-        Toolchains.go("tests/network/wan", "build", "-o", program, ".").check();
         for (int rtt : List.of(80, 300, 600, 1_100)) {
             for (int loss : List.of(0, 1, 5)) {
-                wans.add(new Wan(program, new Link(rtt, loss, 100), directory));
+                wans.add(new DistantPairs(new Profile(rtt, loss, 100), directory));
             }
         }
-        wans.add(new Wan(program, SATURATED, directory));
+        wans.add(new DistantPairs(SATURATED, directory));
 
         // Connect one link first. Otherwise all members block on class loading and their first dials time out.
         wans.get(0).connect();
@@ -114,14 +111,14 @@ class WanIT {
                 });
     }
 
-    private static Result run(Wan wan) {
+    private static Result run(DistantPairs wan) {
         wan.connect();
         wan.pairs().forEach(Pair::awaitAttached);
         RoundTrip idle = roundTripAfter(IDLE, wan);
 
         // Send for longer than the measurement, so that traffic is still flowing when the link is stopped.
         for (Pair pair : wan.pairs()) {
-            var unused = pair.send(wan.link.equals(SATURATED) ? BULK : QUIET, LOADED.plusMinutes(2));
+            var unused = pair.send(wan.profile.equals(SATURATED) ? BULK : QUIET, LOADED.plusMinutes(2));
         }
         RoundTrip loaded = roundTripAfter(LOADED, wan);
         Counts push = new Counts(wan.push);
@@ -129,12 +126,13 @@ class WanIT {
 
         List<CompletableFuture<Long>> reports =
                 wan.pairs().stream().map(Pair::nextReport).toList();
-        long stopped = wan.stop();
+        long stopped = System.nanoTime();
+        wan.link.suspend();
         await("unreachable reports on " + wan)
                 .atMost(Duration.ofMinutes(1))
                 .until(() -> reports.stream().allMatch(Future::isDone));
         return new Result(
-                wan.link,
+                wan.profile,
                 idle,
                 loaded,
                 push,
@@ -144,10 +142,10 @@ class WanIT {
                         .toList());
     }
 
-    private static RoundTrip roundTripAfter(Duration duration, Wan wan) {
+    private static RoundTrip roundTripAfter(Duration duration, DistantPairs wan) {
         long start = System.nanoTime();
         await().forever().until(() -> System.nanoTime() - start > duration.toNanos());
-        double ping = wan.ping();
+        double ping = wan.link.ping();
         return new RoundTrip(wan.push.roundTripMillis(), ping);
     }
 
@@ -157,7 +155,7 @@ class WanIT {
                 "| RTT | loss | Mbit/s | idle | loaded | cuts | unreachable | heartbeat p99 | stop reported after |");
         for (Result each : results) {
             System.out.println(String.format(
-                    "| %d | %d %% | %d | %s | %s | %d, %d | %d, %d | %d, %d | %d, %d |",
+                    "| %d | %.0f %% | %d | %s | %s | %d, %d | %d, %d | %d, %d | %d, %d |",
                     each.link.rttMillis(),
                     each.link.lossPercent(),
                     each.link.mbit(),

@@ -13,6 +13,8 @@ import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.SidecarLauncher;
 import dev.rafthttp.testkit.StoreLauncher;
+import dev.rafthttp.testkit.WanLink;
+import dev.rafthttp.testkit.WanLink.End;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -30,7 +32,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.function.IntFunction;
+import java.util.function.BiFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -83,8 +85,8 @@ final class GoStore implements Store {
         this.kind = kind;
         this.size = size;
         List<URI> loopback = freeUrls();
-        peerUrls = link == null ? loopback : withHosts(loopback, link::peerHost);
-        listenUrls = link == null ? loopback : withHosts(loopback, link::listenHost);
+        peerUrls = link == null ? loopback : onLink(loopback, link::dialUrl);
+        listenUrls = link == null ? loopback : onLink(loopback, link::listenUrl);
         program = build(kind);
         directory = TemporaryDirectory.in(log.directory());
         try {
@@ -126,10 +128,11 @@ final class GoStore implements Store {
         return Stream.generate(FreeUrls::next).limit(MEMBERS).toList();
     }
 
-    private static List<URI> withHosts(List<URI> urls, IntFunction<String> host) {
+    /** Places the first member at one end of the link, and the others at the other end. */
+    private static List<URI> onLink(List<URI> urls, BiFunction<End, Integer, URI> address) {
         return IntStream.range(0, MEMBERS)
                 .mapToObj(i ->
-                        URI.create("http://" + host.apply(i) + ":" + urls.get(i).getPort()))
+                        address.apply(i == 0 ? End.NEAR : End.FAR, urls.get(i).getPort()))
                 .toList();
     }
 

@@ -2,6 +2,8 @@ package dev.rafthttp.bench.writes;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.WanLink;
 import dev.rafthttp.testkit.WriteLoad;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -21,6 +23,7 @@ import java.util.function.LongFunction;
  */
 public record WanRuns(int warmUpSeconds, int seconds, int snapshotMib, int rounds, Path launcher) {
     private static final List<StoreKind> KINDS = List.of(StoreKind.GO_ETCD, StoreKind.GO_SIDECAR);
+    private static final WanLink.Profile LINK = new WanLink.Profile(40, 0.1, 10, 100);
     private static final int WRITERS = 64;
     private static final int LEADER = 0;
     private static final int FOLLOWER = 2;
@@ -44,12 +47,12 @@ public record WanRuns(int warmUpSeconds, int seconds, int snapshotMib, int round
      * @param progress receives one line per measurement
      */
     public WriteTable measure(PrintWriter progress) throws IOException, InterruptedException {
-        WriteTable table = new WriteTable(WanLink.TITLE, KINDS, progress);
+        WriteTable table = new WriteTable(LINK.toString(), KINDS, progress);
         String snapshot = snapshotMib + " MiB snapshot";
         String resets = snapshot + ", up to " + RESETS + " resets " + RESET_INTERVAL.toSeconds() + " s apart";
         for (int round = 0; round < rounds; round++) {
             for (StoreKind kind : KINDS) {
-                try (WanLink link = new WanLink(round);
+                try (WanLink link = new WanLink(LINK, round, Checkout.resolve("tests/bench/target"));
                         GoStore store = new GoStore(kind, LogLocation.MEMORY, Values.BYTES, launcher, link)) {
                     Sample writes = measureWrites(store, kind.hasJvm() ? warmUpSeconds : 1);
                     table.add(kind, WriteRuns.phase(WRITERS), writes, Figure.WRITES, Figure.P50, Figure.P99);
