@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"rafthttp.dev/sidecar"
 )
@@ -78,4 +79,70 @@ func TestMsgSnapWithoutDataIsDropped(t *testing.T) {
 	if err := h.Receive(context.Background(), sidecar.Message{Member: 2, Raftpb: []byte{8, msgSnap}}); err == nil || len(node) > 0 {
 		t.Errorf("stepped %d messages with error %v", len(node), err)
 	}
+}
+
+func TestAppendsAreSteppedInOrder(t *testing.T) {
+	node := &recorder{}
+	c := startWithoutSidecar(t, node)
+	var want []string
+	for i := range byte(100) {
+		want = append(want, receive(context.Background(), t, c, msgApp, i))
+	}
+	if !slices.Equal(node.stepped, want) {
+		t.Errorf("stepped %q, want %q", node.stepped, want)
+	}
+}
+
+func TestProposalsEndWithTheirSession(t *testing.T) {
+	node := &leaderless{blocked: make(chan string, 3)}
+	c := startWithoutSidecar(t, node)
+	first, endFirst := context.WithCancel(context.Background())
+	second, endSecond := context.WithCancel(context.Background())
+	defer endSecond()
+
+	node.expect(t, receive(first, t, c, msgProp, 1))
+	receive(first, t, c, msgProp, 2)
+	endFirst()
+	node.expect(t, receive(second, t, c, msgProp, 3))
+}
+
+// A leaderless node blocks in Step until the context is done, as Raft does on a proposal.
+type leaderless struct {
+	recorder
+	blocked chan string
+}
+
+func (n *leaderless) Step(ctx context.Context, m string) error {
+	n.blocked <- m
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+func (n *leaderless) expect(t *testing.T, want string) {
+	t.Helper()
+	select {
+	case got := <-n.blocked:
+		if got != want {
+			t.Fatalf("stepped %q, want %q", got, want)
+		}
+	case <-time.After(time.Minute):
+		t.Fatalf("did not step %q", want)
+	}
+}
+
+func startWithoutSidecar(t *testing.T, node Node[string, bool]) *Client[string] {
+	config := sidecar.Config{URL: "unix:/nonexistent", Member: 1, Logger: discard}
+	c := must(Start[string](config, textCodec{}, node, nil, true, false))
+	t.Cleanup(func() { c.Close() })
+	return c
+}
+
+// receive delivers a numbered message as a session does, and returns it.
+func receive(session context.Context, t *testing.T, c *Client[string], kind, number byte) string {
+	t.Helper()
+	m := []byte{8, kind, number}
+	if err := c.h.Receive(session, sidecar.Message{Member: 2, Raftpb: m}); err != nil {
+		t.Fatal(err)
+	}
+	return string(m)
 }

@@ -52,17 +52,22 @@ impl Connection {
     /// Returns the next frame other than a ping, or `None` when the client has closed the connection.
     pub async fn read(&mut self) -> Option<In> {
         loop {
-            let mut prefix = Vec::new();
-            while prefix.last().is_none_or(|byte| *byte >= 0x80) {
-                prefix.push(soon(self.0.read_u8()).await.ok()?);
-            }
-            let mut frame = vec![0; prost::decode_length_delimiter(&prefix[..]).unwrap()];
-            self.0.read_exact(&mut frame).await.ok()?;
-            match FromNode::decode(&frame[..]).unwrap().frame.unwrap() {
+            match self.read_any().await? {
                 In::Ping(_) => {}
                 frame => return Some(frame),
             }
         }
+    }
+
+    /// Like [`Connection::read`], but also returns pings.
+    pub async fn read_any(&mut self) -> Option<In> {
+        let mut prefix = Vec::new();
+        while prefix.last().is_none_or(|byte| *byte >= 0x80) {
+            prefix.push(soon(self.0.read_u8()).await.ok()?);
+        }
+        let mut frame = vec![0; prost::decode_length_delimiter(&prefix[..]).unwrap()];
+        self.0.read_exact(&mut frame).await.ok()?;
+        Some(FromNode::decode(&frame[..]).unwrap().frame.unwrap())
     }
 
     pub async fn write(&mut self, frame: Out) {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use protobuf::Message as _;
 use raft::eraftpb::{ConfState, Entry, Message, MessageType};
 use raft::storage::MemStorage;
-use raft::{RawNode, SnapshotStatus};
+use raft::{ProgressState, RawNode, SnapshotStatus};
 use rafthttp_sidecar::Config;
 use rafthttp_sidecar::raft_rs::{Event, Transport};
 use tokio::sync::Notify;
@@ -43,6 +43,17 @@ impl Node {
         }
     }
 
+    /// Delivers to a leader until it probes member 2, and returns the index of the entry that it sends next.
+    async fn deliver_until_probing(&mut self, raft: &mut RawNode<MemStorage>) -> u64 {
+        loop {
+            self.transport.deliver(raft).unwrap();
+            match raft.raft.prs().get(2).unwrap() {
+                progress if progress.state == ProgressState::Probe => return progress.next_idx,
+                _ => soon(self.woken.notified()).await,
+            }
+        }
+    }
+
     /// Sends a message to `raft`, and delivers until it has arrived.
     async fn receive(&mut self, session: &mut Connection, raft: &mut RawNode<MemStorage>, message: &Message) {
         session.write(Out::Message(routed(message))).await;
@@ -62,6 +73,13 @@ async fn connect() -> (Sidecar, Connection, Node) {
 fn raft_node() -> RawNode<MemStorage> {
     let storage = MemStorage::new_with_conf_state(ConfState::from(([1, 2], [])));
     RawNode::new(&raft::Config::new(1), storage, &slog::Logger::root(slog::Discard, slog::o!())).unwrap()
+}
+
+fn leader() -> RawNode<MemStorage> {
+    let mut node = raft_node();
+    node.raft.become_candidate();
+    node.raft.become_leader();
+    node
 }
 
 fn message(kind: MessageType, term: u64) -> Message {
@@ -135,6 +153,38 @@ async fn puts_separate_data_into_snapshot_only_if_that_is_empty() {
         } else {
             assert!(response.error.contains("stream_snapshots") && raft.snap().is_none());
         }
+    }
+}
+
+#[tokio::test]
+async fn reports_loss_and_end_of_session_to_raft() {
+    let (_sidecar, mut session, mut node) = connect().await;
+    let raft = &mut leader();
+    raft.raft.mut_prs().get_mut(2).unwrap().become_replicate();
+    session.write(Out::Loss(crate::proto::Loss { member: 2, ..Default::default() })).await;
+    assert_eq!(node.deliver_until_probing(raft).await, 1);
+
+    raft.raft.mut_prs().get_mut(2).unwrap().become_replicate();
+    node.transport.send([Message { from: 1, to: 2, ..message(MessageType::MsgAppend, 1) }]);
+    drop(session);
+    assert_eq!(node.deliver_until_probing(raft).await, 1);
+}
+
+#[tokio::test]
+async fn reports_result_of_snapshot_to_raft() {
+    for (error, next_index) in [(Some(""), 10), (Some("rejected"), 1), (None, 1)] {
+        let (sidecar, session, mut node) = connect().await;
+        let raft = &mut leader();
+        raft.raft.mut_prs().get_mut(2).unwrap().become_snapshot(9);
+        node.transport.send([Message { from: 1, to: 2, ..snapshot("data") }]);
+        let (mut transfer, _) = sidecar.accept().await;
+        transfer.write(Out::Ready(Default::default())).await;
+        while transfer.read().await.unwrap() != In::End(End {}) {}
+        match error {
+            Some(error) => transfer.write(Out::Result(result(error))).await,
+            None => drop(session),
+        }
+        assert_eq!(node.deliver_until_probing(raft).await, next_index);
     }
 }
 

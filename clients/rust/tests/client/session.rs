@@ -67,6 +67,15 @@ async fn rejects_invalid_urls() {
 }
 
 #[tokio::test]
+async fn pings_while_idle() {
+    let (_sidecar, mut session, _client, _events) = connect().await;
+    for _ in 0..3 {
+        assert_eq!(session.read_any().await, Some(In::Ping(Ping {})));
+        session.write(Out::Ping(Ping {})).await;
+    }
+}
+
+#[tokio::test]
 async fn flushes_urgent_messages_first_when_closing() {
     let (_sidecar, session, client, mut events) = connect().await;
     assert_eq!(client.max_message_bytes(), Some(1000));

@@ -28,7 +28,7 @@ class OpenraftIT extends RaftStoreChecks {
                 .until(() -> remaining.status().get("members").getAsInt() == 3);
     }
 
-    /** Not a test here: the simulated peers cannot make openraft's calls. */
+    /** Not a test here: the adapter never marks a member as removed. */
     @Override
-    void shouldPassNodeConformanceChecks() {}
+    void shouldExitWhenSidecarReportsRemoval() {}
 }

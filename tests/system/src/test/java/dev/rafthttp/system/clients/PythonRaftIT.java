@@ -2,7 +2,6 @@ package dev.rafthttp.system.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.system.contract.Verdict;
 import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.Jvm;
 import java.io.IOException;
@@ -10,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -52,8 +50,11 @@ class PythonRaftIT extends RaftStoreChecks {
         assertThat(table).contains("commit-quorum", "single-vote", "state-machine-safety");
     }
 
-    @Override
-    Set<Verdict.Kind> acceptedVerdicts() {
-        return Set.of(Verdict.Kind.PASSED);
+    @Test
+    void shouldPassSidecarReportsToRaft(@TempDir Path directory) {
+        VirtualEnvironment.create(directory.resolve("venv"))
+                .python("-B", Checkout.resolve("tests/system/src/test/python-raft/test_node.py"))
+                .env("PYTHONPATH", Checkout.resolve("examples/python-raft"))
+                .check();
     }
 }

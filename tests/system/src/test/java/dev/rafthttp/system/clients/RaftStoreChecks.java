@@ -5,14 +5,15 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.rafthttp.system.contract.Rule;
-import dev.rafthttp.system.contract.SimulatedCluster;
-import dev.rafthttp.system.contract.Verdict;
+import dev.rafthttp.session.Goodbye;
+import dev.rafthttp.session.ToNode;
 import dev.rafthttp.testkit.RawConnection;
+import dev.rafthttp.testkit.SocketServer;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -47,11 +48,6 @@ abstract class RaftStoreChecks {
 
     /** Builds the store in {@code programs} and returns the executable. */
     abstract Path build(Path programs) throws Exception;
-
-    /** Returns the acceptable results of each check of the client contract. */
-    Set<Verdict.Kind> acceptedVerdicts() {
-        return Set.of(Verdict.Kind.PASSED, Verdict.Kind.SKIPPED);
-    }
 
     /** Returns whether the store's adapter asks the sidecar to merge messages. */
     boolean merges() {
@@ -102,21 +98,24 @@ abstract class RaftStoreChecks {
     }
 
     @Test
-    void shouldPassNodeConformanceChecks() throws Exception {
+    void shouldExitWhenSidecarReportsRemoval() throws Exception {
         for (String id : List.of("1", "2", "3")) {
             members.add(new RaftMember(id, directory));
         }
         RaftMember member = members.get(0);
-        try (SimulatedCluster cluster = new SimulatedCluster(member.sidecarUrl(), 1, List.of(2L, 3L))) {
+        try (SocketServer sidecar = SocketServer.bind(member.sidecarUrl().getPort())) {
+            sidecar.start(socket -> {
+                OutputStream out = socket.getOutputStream();
+                out.write("HTTP/1.1 101 Switching Protocols\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+                ToNode.newBuilder()
+                        .setGoodbye(Goodbye.newBuilder().setReason(Goodbye.Reason.REASON_REMOVED))
+                        .build()
+                        .writeDelimitedTo(out);
+            });
             member.startNode(program, urls());
 
-            assertThat(cluster.check(Duration.ofSeconds(30), 1_200))
-                    .allSatisfy((rule, verdict) ->
-                            assertThat(verdict.kind()).as(verdict.detail()).isIn(acceptedVerdicts()))
-                    .extractingByKeys(Rule.ORDER, Rule.REMOVAL)
-                    .allMatch(verdict -> verdict.kind() == Verdict.Kind.PASSED);
+            assertThat(member.awaitNodeExit()).isEqualTo(EXIT_REMOVED);
         }
-        assertThat(member.awaitNodeExit()).isEqualTo(EXIT_REMOVED);
     }
 
     @Test
