@@ -13,9 +13,11 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use crate::proto::{FromNode, ToNode, from_node, to_node};
-use crate::state::{PING_INTERVAL, SESSION_TIMEOUT};
 use crate::{Config, Error, Result};
 
+/// How long either side may be silent or suspended. The protocol fixes the value.
+pub(crate) const SESSION_TIMEOUT: Duration = Duration::from_secs(4);
+pub(crate) const PING_INTERVAL: Duration = Duration::from_secs(1);
 /// Small, because an urgent message cannot overtake the data in a socket buffer.
 const SOCKET_BUFFER_BYTES: usize = 128 << 10;
 const READ_BYTES: usize = 64 << 10;

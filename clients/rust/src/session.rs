@@ -9,11 +9,11 @@ use tokio::select;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::connection::{Reader, Writer};
+use crate::connection::{PING_INTERVAL, Reader, SESSION_TIMEOUT, Writer};
 use crate::proto::to_node::Frame;
 use crate::proto::{self, Hello, from_node};
 use crate::snapshot::Offer;
-use crate::state::{PING_INTERVAL, SESSION_TIMEOUT, SessionHandle, Shared};
+use crate::state::{SessionHandle, Shared};
 use crate::system::uptime;
 use crate::throttle::Throttle;
 use crate::{Config, Error, Event, Loss, Message, Result};

@@ -9,7 +9,7 @@ use std::time::Duration;
 use tokio::sync::{Notify, Semaphore, oneshot};
 use tokio_util::sync::CancellationToken;
 
-use crate::connection::Connector;
+use crate::connection::{Connector, SESSION_TIMEOUT};
 use crate::peer::Membership;
 use crate::proto::from_node::Frame;
 use crate::proto::{self, Ping, Welcome};
@@ -17,9 +17,6 @@ use crate::queue::Queue;
 use crate::system::uptime;
 use crate::{Error, Event, Loss, Message, Priority, Result};
 
-/// How long either side may be silent or suspended. The protocol fixes the value.
-pub(crate) const SESSION_TIMEOUT: Duration = Duration::from_secs(4);
-pub(crate) const PING_INTERVAL: Duration = Duration::from_secs(1);
 /// No sidecar has a higher size limit.
 const MAX_MESSAGE_BYTES: u64 = 512 << 20;
 /// Holds a round of about 80,000 heartbeats.
