@@ -120,7 +120,7 @@ final class ClientSession {
         lastTickNanos = now;
         isOpen = true;
         Future<?> ticks = context.timer.scheduleWithFixedDelay(this::tick, 1, 1, SECONDS);
-        var unused = ended.thenRun(() -> ticks.cancel(false));
+        ended.thenRun(() -> ticks.cancel(false));
         context.threads.execute(() -> run(this::write));
         context.threads.execute(() -> run(this::deliverProposals));
     }
@@ -191,7 +191,7 @@ final class ClientSession {
     <T> CompletableFuture<T> newOperation() {
         CompletableFuture<T> operation = new CompletableFuture<>();
         operations.add(operation);
-        var unused = operation.whenComplete((value, failure) -> operations.remove(operation));
+        operation.whenComplete((value, failure) -> operations.remove(operation));
         if (hasEnded()) {
             abort(operation);
         }

@@ -104,7 +104,9 @@ final class Connection {
                 return;
             } catch (IOException e) {
                 socket.close();
-                failure = failure == null ? e : failure;
+                if (failure == null) {
+                    failure = e;
+                }
             }
         }
         throw Objects.requireNonNull(failure);

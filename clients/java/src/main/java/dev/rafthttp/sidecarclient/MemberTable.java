@@ -80,7 +80,7 @@ final class MemberTable {
 
     private Membership publish(ClientSession target) {
         long published = version;
-        var unused = target.expectResult().thenAcceptAsync(result -> complete(published, failure(result)), reports);
+        target.expectResult().thenAcceptAsync(result -> complete(published, failure(result)), reports);
         return Membership.newBuilder()
                 .addAllMembers(members.values())
                 .setComplete(isComplete)

@@ -165,7 +165,9 @@ public final class SidecarClient implements AutoCloseable {
                 LOG.debug("the session thread was interrupted", e);
             }
             backoff = backoff.multipliedBy(2);
-            backoff = backoff.compareTo(MAX_BACKOFF) < 0 ? backoff : MAX_BACKOFF;
+            if (backoff.compareTo(MAX_BACKOFF) > 0) {
+                backoff = MAX_BACKOFF;
+            }
         }
     }
 

@@ -78,7 +78,7 @@ final class Snapshots {
     /** Sends a MsgSnap that contains its data. */
     void sendInline(@Nullable ClientSession session, Envelope snapshot) {
         ByteString data = snapshot.message().getSnapshot().getData();
-        var unused = send(session, snapshot, SnapshotSource.of(data), true);
+        send(session, snapshot, SnapshotSource.of(data), true);
     }
 
     /** @param session the current session, or null to fail the snapshot */
@@ -92,8 +92,8 @@ final class Snapshots {
         CompletableFuture<Void> turn = new CompletableFuture<>();
         updateTurns(snapshot.peer(), queue -> queue.add(turn));
         CompletableFuture<Void> result = new CompletableFuture<>();
-        var unused = result.whenComplete((done, failure) -> transfer.cancel(false));
-        unused = transfer.whenCompleteAsync(
+        result.whenComplete((done, failure) -> transfer.cancel(false));
+        transfer.whenCompleteAsync(
                 (done, failure) -> {
                     connection.close();
                     updateTurns(snapshot.peer(), queue -> queue.remove(turn));
@@ -136,7 +136,7 @@ final class Snapshots {
                 String error = response.getResult().getError();
                 ClientSession.complete(transfer, error.isEmpty() ? null : new IOException(error));
             };
-            unused = turn.thenRun(() -> start(session, transfer, exchange));
+            turn.thenRun(() -> start(session, transfer, exchange));
         }
         return result;
     }
@@ -182,7 +182,7 @@ final class Snapshots {
         }
         Connection connection = new Connection(context.endpoint());
         CompletableFuture<Void> transfer = session.newOperation();
-        var unused = transfer.whenComplete((done, failure) -> {
+        transfer.whenComplete((done, failure) -> {
             connection.close();
             fetches.release();
             if (failure != null) {

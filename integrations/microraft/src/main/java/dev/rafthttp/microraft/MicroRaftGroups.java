@@ -131,7 +131,7 @@ public final class MicroRaftGroups implements AutoCloseable {
     }
 
     private void onDraining() {
-        var unused = transferLeadership();
+        transferLeadership();
     }
 
     /**

@@ -137,11 +137,11 @@ public final class MicroRaftMember implements AutoCloseable {
     }
 
     private void onDraining() {
-        var unused = transferLeadership();
+        transferLeadership();
     }
 
     private void onWrongSidecar(RaftTransportException cause) {
-        var unused = node.terminate();
+        node.terminate();
         onFailure.accept(cause);
     }
 

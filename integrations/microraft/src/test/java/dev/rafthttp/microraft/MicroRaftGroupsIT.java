@@ -112,7 +112,7 @@ class MicroRaftGroupsIT {
             }
         }
         unknownGroups = (groups, envelope) -> {
-            var unused = groups.add(
+            groups.add(
                     envelope.group(), node(envelope.group(), envelope.message().getTo(), 0x11, 0x12));
         };
 

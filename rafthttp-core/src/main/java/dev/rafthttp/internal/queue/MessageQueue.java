@@ -140,7 +140,9 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
                 Flow flow = queue.flowOf(message.envelope());
                 if (alwaysWaits || isFull(flow, message)) {
                     message.backpressure = new CompletableFuture<>();
-                    message.bytes = message.droppable ? message.bytes : 0;
+                    if (!message.droppable) {
+                        message.bytes = 0;
+                    }
                     pausedSources++;
                 }
                 queue.add(flow, message);

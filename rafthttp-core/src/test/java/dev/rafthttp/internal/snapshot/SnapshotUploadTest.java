@@ -333,7 +333,7 @@ class SnapshotUploadTest {
     void shouldEndReceiversWaitAtOnceWhenCanceled() {
         receiver.accepted = new CompletableFuture<>();
         List<Runnable> cancel = new ArrayList<>();
-        var unused = send(1, cancelable(cancel::add));
+        send(1, cancelable(cancel::add));
         receiver.pass(ofSeconds(1));
         assertThat(receiver.sender.status().snapshots()).hasSize(1);
 

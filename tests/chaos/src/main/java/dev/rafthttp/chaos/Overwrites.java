@@ -77,7 +77,7 @@ final class Overwrites implements AutoCloseable {
         AtomicInteger writes = new AtomicInteger();
         Runnable next = () -> {
             Store store = members.get(writes.getAndIncrement() % members.size()).store();
-            var unused = writers.submit(() -> {
+            writers.submit(() -> {
                 write(store, newKey());
                 return null;
             });
@@ -105,7 +105,7 @@ final class Overwrites implements AutoCloseable {
     }
 
     private void scheduleFence(String key, Duration delay) {
-        var unused = timer.schedule(
+        timer.schedule(
                 () -> {
                     try {
                         history.write(fenceStore::put, key, History.SMALL_BYTES);

@@ -118,7 +118,7 @@ class WanIT {
 
         // Send for longer than the measurement, so that traffic is still flowing when the link is stopped.
         for (Pair pair : wan.pairs()) {
-            var unused = pair.send(wan.profile.equals(SATURATED) ? BULK : QUIET, LOADED.plusMinutes(2));
+            pair.send(wan.profile.equals(SATURATED) ? BULK : QUIET, LOADED.plusMinutes(2));
         }
         RoundTrip loaded = roundTripAfter(LOADED, wan);
         Counts push = new Counts(wan.push);

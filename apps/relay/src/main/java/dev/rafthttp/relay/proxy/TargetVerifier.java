@@ -79,7 +79,7 @@ public final class TargetVerifier {
         }
         Check check = new Check(member.nextHop(), now, new CompletableFuture<>());
         latest.put(member.id(), check);
-        var unused = probe.apply(member).thenAccept(verdict -> {
+        probe.apply(member).thenAccept(verdict -> {
             mismatches.compute(member.id(), (id, earlier) -> verdict == Verdict.MISMATCH ? check : null);
             check.verdict.complete(verdict);
         });

@@ -121,7 +121,9 @@ final class Merger {
         boolean merge(Message m) {
             boolean isMerged =
                     haveSameOtherFields(last, m) && (m.getType() == MessageType.MsgApp ? append(m) : supersedes(m));
-            last = isMerged ? m : last;
+            if (isMerged) {
+                last = m;
+            }
             return isMerged;
         }
 
@@ -149,7 +151,9 @@ final class Merger {
             }
             encodedBytes = encoded;
             heapBytes = heap;
-            append = append == null ? last.toBuilder() : append;
+            if (append == null) {
+                append = last.toBuilder();
+            }
             hasMergedEntries |= append.getEntriesCount() > 0 && m.getEntriesCount() > 0;
             append.addAllEntries(m.getEntriesList());
             if (Long.compareUnsigned(m.getCommit(), append.getCommit()) > 0) {

@@ -85,7 +85,7 @@ final class DelayedMessages implements AutoCloseable {
         if (due == null) {
             return;
         }
-        var unused = due.task.thenAccept(task -> task.cancel(false));
+        due.task.thenAccept(task -> task.cancel(false));
         try {
             var ignored = due.sender.get().whenComplete((sent, failure) -> release(due.size));
         } catch (RuntimeException | Error e) {

@@ -51,7 +51,7 @@ public final class Health implements AutoCloseable {
 
     /** Starts the periodic checks. */
     public void start() {
-        var unused = timer.scheduleWithFixedDelay(this::tick, 1, 1, TimeUnit.SECONDS);
+        timer.scheduleWithFixedDelay(this::tick, 1, 1, TimeUnit.SECONDS);
     }
 
     void tick() {

@@ -319,7 +319,9 @@ final class ObservedGroup {
         steppedDown |= isLeader(from);
         // WIRE: the term in a pre-vote request is the sender's current term plus one.
         long term = message.getType() == MessageType.MsgPreVote ? message.getTerm() - 1 : message.getTerm();
-        electionTerm = term > leaderTerm ? Math.max(electionTerm, term) : electionTerm;
+        if (term > leaderTerm) {
+            electionTerm = Math.max(electionTerm, term);
+        }
     }
 
     synchronized View view(Links.View links, long now) {

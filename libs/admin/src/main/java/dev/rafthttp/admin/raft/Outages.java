@@ -98,7 +98,9 @@ final class Outages {
                 outage.from.addAll(loss.from());
             }
             outage.wasUp |= loss.wasUp();
-            outage.reason = loss.reason() == null ? outage.reason : loss.reason();
+            if (loss.reason() != null) {
+                outage.reason = loss.reason();
+            }
         });
     }
 

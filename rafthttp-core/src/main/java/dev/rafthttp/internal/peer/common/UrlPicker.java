@@ -73,7 +73,9 @@ public final class UrlPicker {
         if (hasMoved) {
             endFallback();
         }
-        index = urls.equals(checked) ? index : 0;
+        if (!urls.equals(checked)) {
+            index = 0;
+        }
         urls = checked;
         return hasMoved;
     }
@@ -91,7 +93,9 @@ public final class UrlPicker {
     public synchronized void reached(URI url) {
         if (urls.contains(url)) {
             isConfigurationProven = true;
-            index = fallback == null ? index : urls.indexOf(url);
+            if (fallback != null) {
+                index = urls.indexOf(url);
+            }
             endFallback();
         }
     }

@@ -83,7 +83,9 @@ final class RenewalPolicy {
         usesBatches = dial.spec.isBatched();
         limitAge(dial);
         if (!peer.urls().urls().contains(dial.spec.url())) {
-            urlAttemptNanos = replaced == null ? now() + ADVERTISED_URL_NANOS : urlAttemptNanos;
+            if (replaced == null) {
+                urlAttemptNanos = now() + ADVERTISED_URL_NANOS;
+            }
             dial.reviewAfter(urlAttemptNanos - now());
         }
     }

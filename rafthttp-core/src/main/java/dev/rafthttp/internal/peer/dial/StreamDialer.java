@@ -121,7 +121,9 @@ final class StreamDialer {
     /** Dials now, or after the current dial ends. */
     void dial() {
         if (current != null) {
-            mode = mode == Mode.ON_REQUEST ? Mode.REQUESTED : mode;
+            if (mode == Mode.ON_REQUEST) {
+                mode = Mode.REQUESTED;
+            }
         } else if (mode != Mode.CLOSED
                 && (peer.dialect() == Dialect.PUSH
                         || environment.node().recipient().isAttached())) {
@@ -155,7 +157,9 @@ final class StreamDialer {
         dial.streamFailure = streamFailure;
         dial.turn.complete(null);
         current = dial;
-        served = served == null ? spec.certificates() : served;
+        if (served == null) {
+            served = spec.certificates();
+        }
         dial.start(type, timeoutNanos(timeoutMultiplier));
     }
 

@@ -215,7 +215,7 @@ public final class Pipeline {
 
         @Override
         public void abortable(Consumer<Throwable> abort) {
-            var unused = aborted.thenAccept(abort);
+            aborted.thenAccept(abort);
         }
 
         @Override
@@ -272,7 +272,9 @@ public final class Pipeline {
             mailbox.execute(() -> {
                 if (!ended) {
                     ended = true;
-                    appendAborted = aborted == appendAborted ? null : appendAborted;
+                    if (aborted == appendAborted) {
+                        appendAborted = null;
+                    }
                     dequeued.release();
                     bulkInFlight -= isBulk ? 1 : 0;
                     try {

@@ -208,9 +208,7 @@ class JavaClientIT {
 
     private SidecarClient started(SidecarClient.Builder builder) {
         SidecarClient client = builder.build();
-        peers.forEach((id, urls) -> {
-            var unused = client.addPeer(ClusterMember.voter(id, urls));
-        });
+        peers.forEach((id, urls) -> client.addPeer(ClusterMember.voter(id, urls)));
         client.start();
         return client;
     }
