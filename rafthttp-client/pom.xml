@@ -11,7 +11,9 @@
 
   <artifactId>rafthttp-client</artifactId>
   <name>rafthttp client</name>
-  <description>The outbound half of the transport: peer management and stream dialing, built on jetty-client.</description>
+  <description>
+    The outbound half of the transport: peer management and stream dialing, built on jetty-client.
+  </description>
 
   <properties>
     <test.forks>2</test.forks>

@@ -11,7 +11,9 @@
 
   <artifactId>rafthttp-core</artifactId>
   <name>rafthttp core</name>
-  <description>The core transport logic (codecs, queues, streams and peers), independent of any HTTP library.</description>
+  <description>
+    The core transport logic (codecs, queues, streams and peers), independent of any HTTP library.
+  </description>
 
   <properties>
     <!-- protoc 3.25 generates proto2 code that uses its own deprecated fields. -->

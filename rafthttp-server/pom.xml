@@ -11,7 +11,9 @@
 
   <artifactId>rafthttp-server</artifactId>
   <name>rafthttp server</name>
-  <description>The inbound half of the transport (servlets on jetty-server) and the facade that combines both halves.</description>
+  <description>
+    The inbound half of the transport (servlets on jetty-server) and the facade that combines both halves.
+  </description>
 
   <properties>
     <test.forks>2</test.forks>

@@ -13,7 +13,9 @@
   <artifactId>rafthttp-dist</artifactId>
   <packaging>pom</packaging>
   <name>rafthttp distribution</name>
-  <description>The binary distribution: target/rafthttp-VERSION.tar.gz, with the launcher and all dependencies except Java.</description>
+  <description>
+    The binary distribution: target/rafthttp-VERSION.tar.gz, with the launcher and all dependencies except Java.
+  </description>
 
   <dependencies>
     <dependency>

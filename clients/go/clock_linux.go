@@ -23,7 +23,8 @@ func uptime() time.Duration {
 	}
 	const clockBoottime = 7
 	var now syscall.Timespec
-	if _, _, errno := syscall.RawSyscall(syscall.SYS_CLOCK_GETTIME, clockBoottime, uintptr(unsafe.Pointer(&now)), 0); errno != 0 {
+	_, _, errno := syscall.RawSyscall(syscall.SYS_CLOCK_GETTIME, clockBoottime, uintptr(unsafe.Pointer(&now)), 0)
+	if errno != 0 {
 		panic("sidecar: cannot read CLOCK_BOOTTIME: " + errno.Error()) // Every kernel that Go supports has it.
 	}
 	lastReading.Store(&clockReading{wallMillis, time.Duration(now.Nano())})

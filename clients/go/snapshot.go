@@ -151,7 +151,8 @@ func (s *session) receiveSnapshot(id uint64, snapshot Snapshot) {
 		io.Copy(io.Discard, conn.r)
 	}
 	if err != nil && s.Err() == nil {
-		s.client.log.Limited("failed to receive a snapshot", "member", hex(snapshot.Member), "group", snapshot.Group, "error", err)
+		s.client.log.Limited("failed to receive a snapshot", "member", hex(snapshot.Member), "group", snapshot.Group,
+			"error", err)
 	}
 }
 

@@ -267,6 +267,7 @@ func (s *store) status() string {
 	raft := s.node.Status()
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	return fmt.Sprintf("{\"id\": \"%x\", \"leader\": \"%x\", \"term\": %d, \"applied\": %d, \"keys\": %d, \"members\": %d}\n",
+	return fmt.Sprintf(
+		"{\"id\": \"%x\", \"leader\": \"%x\", \"term\": %d, \"applied\": %d, \"keys\": %d, \"members\": %d}\n",
 		s.id, raft.Lead, raft.GetTerm(), s.applied, len(s.state.Keys), len(s.state.URLs))
 }

@@ -160,5 +160,6 @@ func (s *store) status() string {
 	_, leader := s.raft.LeaderWithID()
 	applied, keys := s.machine.progress()
 	return fmt.Sprintf("{\"id\": %q, \"leader\": %q, \"term\": %d, \"applied\": %d, \"keys\": %d, \"members\": %d}\n",
-		s.id, cmp.Or(leader, "0"), s.raft.CurrentTerm(), applied, keys, len(s.raft.GetConfiguration().Configuration().Servers))
+		s.id, cmp.Or(leader, "0"), s.raft.CurrentTerm(), applied, keys,
+		len(s.raft.GetConfiguration().Configuration().Servers))
 }

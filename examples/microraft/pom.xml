@@ -9,7 +9,9 @@
   <artifactId>rafthttp-kvstore</artifactId>
   <version>0.1.0</version>
   <name>rafthttp key-value store</name>
-  <description>A replicated key-value store built on MicroRaft. Runs as a single-process cluster or as nodes with sidecars.</description>
+  <description>
+    A replicated key-value store built on MicroRaft. Runs as a single-process cluster or as nodes with sidecars.
+  </description>
 
   <properties>
     <rafthttp.version>0.1.0</rafthttp.version>

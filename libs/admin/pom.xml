@@ -13,7 +13,9 @@
 
   <artifactId>rafthttp-admin</artifactId>
   <name>rafthttp admin</name>
-  <description>Shared by the sidecar and the relay: the HTTP API server, events, tap, fault injection, metrics and the dashboard.</description>
+  <description>
+    Shared by the sidecar and the relay: the HTTP API server, events, tap, fault injection, metrics and the dashboard.
+  </description>
 
   <dependencies>
     <dependency>

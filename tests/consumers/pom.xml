@@ -14,7 +14,9 @@
   <artifactId>rafthttp-consumer-tests</artifactId>
   <packaging>pom</packaging>
   <name>rafthttp consumer tests</name>
-  <description>Builds and runs the sample projects in src/it, which combine rafthttp with other common libraries.</description>
+  <description>
+    Builds and runs the sample projects in src/it, which combine rafthttp with other common libraries.
+  </description>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>

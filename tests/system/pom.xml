@@ -13,7 +13,9 @@
 
   <artifactId>rafthttp-system-tests</artifactId>
   <name>rafthttp system tests</name>
-  <description>Cross-module tests for dependencies, documented commands, processes, the distribution and non-Java clients.</description>
+  <description>
+    Cross-module tests for dependencies, documented commands, processes, the distribution and non-Java clients.
+  </description>
 
   <properties>
     <maven.javadoc.skip>true</maven.javadoc.skip>

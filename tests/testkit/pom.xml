@@ -13,7 +13,9 @@
 
   <artifactId>rafthttp-testkit</artifactId>
   <name>rafthttp testkit</name>
-  <description>Shared test utilities for processes, ports, paths, log capture and timeouts. Has no dependencies on other modules.</description>
+  <description>
+    Shared test utilities for processes, ports, paths, log capture and timeouts. Has no dependencies on other modules.
+  </description>
 
   <properties>
     <maven.javadoc.skip>true</maven.javadoc.skip>

@@ -35,7 +35,8 @@ type Codec[M any] interface {
 	SwapSnapshotData(m M, data []byte) (M, []byte)
 }
 
-// An Envelope is a message of a Raft group. Within a group, From and To are replica IDs, which may differ from member IDs.
+// An Envelope is a message of a Raft group. Within a group, From and To are replica IDs, which may differ from member
+// IDs.
 type Envelope[M any] struct {
 	// Member is the recipient of a sent message, or the authenticated sender of a received one.
 	Member  uint64
@@ -82,7 +83,9 @@ type handler[M any] struct {
 }
 
 // StartGroups starts a client for a node with many groups. step may be nil.
-func StartGroups[M any](config sidecar.Config, codec Codec[M], node Groups[M], step StepSnapshot[Envelope[M]]) (*Client[M], error) {
+func StartGroups[M any](
+	config sidecar.Config, codec Codec[M], node Groups[M], step StepSnapshot[Envelope[M]],
+) (*Client[M], error) {
 	return start(config, &handler[M]{codec: codec, node: node, stepSnapshot: step, log: newLogger(config)})
 }
 
@@ -166,7 +169,8 @@ func (c *Client[M]) sendSnapshot(ctx context.Context, e Envelope[M], s sidecar.S
 		err = c.Client.SendSnapshot(ctx, s)
 	}
 	if err != nil {
-		c.h.log.Limited("failed to send a snapshot", "member", strconv.FormatUint(e.Member, 16), "group", e.Group, "error", err)
+		c.h.log.Limited("failed to send a snapshot", "member", strconv.FormatUint(e.Member, 16), "group", e.Group,
+			"error", err)
 	}
 	c.h.node.ReportSnapshot(e, err)
 	return err

@@ -76,7 +76,8 @@ func TestBadMessageFailsAlone(t *testing.T) {
 func TestMsgSnapWithoutDataIsDropped(t *testing.T) {
 	node := make(events, 1)
 	h := &handler[string]{codec: textCodec{}, node: node}
-	if err := h.Receive(context.Background(), sidecar.Message{Member: 2, Raftpb: []byte{8, msgSnap}}); err == nil || len(node) > 0 {
+	err := h.Receive(context.Background(), sidecar.Message{Member: 2, Raftpb: []byte{8, msgSnap}})
+	if err == nil || len(node) > 0 {
 		t.Errorf("stepped %d messages with error %v", len(node), err)
 	}
 }

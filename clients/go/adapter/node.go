@@ -27,7 +27,9 @@ type Node[M, Status any] interface {
 
 // Start starts a client for a node with one group. step may be nil. finish and failure are the statuses to report for
 // snapshots.
-func Start[M, Status any](config sidecar.Config, codec Codec[M], node Node[M, Status], step StepSnapshot[M], finish, failure Status) (*Client[M], error) {
+func Start[M, Status any](
+	config sidecar.Config, codec Codec[M], node Node[M, Status], step StepSnapshot[M], finish, failure Status,
+) (*Client[M], error) {
 	h := &handler[M]{
 		codec:     codec,
 		node:      oneGroup[M, Status]{node, finish, failure},

@@ -36,7 +36,8 @@ type node struct {
 }
 
 func newNode() node {
-	return node{make(chan *raftpb.Message, 1000), make(chan *raftpb.Message), make(chan raft.SnapshotStatus, 10), make(chan uint64, 1000)}
+	return node{make(chan *raftpb.Message, 1000), make(chan *raftpb.Message), make(chan raft.SnapshotStatus, 10),
+		make(chan uint64, 1000)}
 }
 
 func (n node) Step(ctx context.Context, m *raftpb.Message) error {
@@ -80,7 +81,8 @@ func TestWithSidecars(t *testing.T) {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(pem)
 
-	peers := []sidecar.Peer{{ID: 1, URLs: []string{"http://" + freeport.Address(t)}}, {ID: 2, URLs: []string{"http://" + freeport.Address(t)}}}
+	peers := []sidecar.Peer{{ID: 1, URLs: []string{"http://" + freeport.Address(t)}},
+		{ID: 2, URLs: []string{"http://" + freeport.Address(t)}}}
 	losses := make(chan sidecar.Loss, 1000)
 	config1 := sidecar.Config{URL: "https://" + freeport.Address(t), Member: 1, Cluster: 1, Peers: peers, TokenFile: token,
 		TLS: &tls.Config{RootCAs: roots}, OnLoss: func(loss sidecar.Loss) { losses <- loss }}
@@ -106,7 +108,8 @@ func TestWithSidecars(t *testing.T) {
 			sender.Send([]*raftpb.Message{vote})
 			await(t, two, kind)
 		}
-		report, err := exec.Command("curl", "-sS", "--unix-socket", filepath.Join(dir, "2.sock"), "http://localhost/v1/safety").Output()
+		report, err := exec.Command("curl", "-sS", "--unix-socket", filepath.Join(dir, "2.sock"),
+			"http://localhost/v1/safety").Output()
 		check(t, err)
 		equal(t, strings.Contains(string(report), "member 1 voted twice in term 55"), true)
 	})
@@ -187,7 +190,8 @@ func TestWithSidecars(t *testing.T) {
 
 func startSidecar(t *testing.T, config sidecar.Config, options ...string) *os.Process {
 	words := []string{"sidecar", "--cluster-id=1",
-		fmt.Sprint("--member-id=", config.Member), fmt.Sprint("--peer=", config.Member, "=", config.Peers[config.Member-1].URLs[0]),
+		fmt.Sprint("--member-id=", config.Member),
+		fmt.Sprint("--peer=", config.Member, "=", config.Peers[config.Member-1].URLs[0]),
 		"--listen-node=" + config.URL, "--snapshot-dir=" + t.TempDir()}
 	command := exec.Command(os.Getenv("RAFTHTTP"), append(words, options...)...)
 	command.Stdout, command.Stderr = t.Output(), t.Output()

@@ -21,7 +21,9 @@ const (
 )
 
 // AppendEntries implements [raft.Transport]. A batch above the size limit reaches the follower as several requests.
-func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+func (t *Transport) AppendEntries(
+	id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
+) error {
 	to := t.members.resolve(id, target)
 	if args.PrevLogEntry == 0 && args.PrevLogTerm == 0 && len(args.Entries) == 0 && args.LeaderCommitIndex == 0 {
 		return t.send(header{kind: msgHeartbeat, to: to}, args).wait(resp)
@@ -114,7 +116,9 @@ type pipeline struct {
 	close, stopAccepting context.CancelFunc
 }
 
-func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+func (p *pipeline) AppendEntries(
+	args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
+) (raft.AppendFuture, error) {
 	if p.accepting.Err() != nil {
 		return nil, raft.ErrPipelineShutdown
 	}

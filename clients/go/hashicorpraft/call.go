@@ -13,8 +13,8 @@ import (
 )
 
 // How often a waiting call probes the peer, to repair the losses that the caller's sidecar cannot report. The peer then
-// repeats its response, or asks for the request again. A probe never fails its call, because the missing message may only
-// be late. The interval is half of Raft's default leader lease.
+// repeats its response, or asks for the request again. A probe never fails its call, because the missing message may
+// only be late. The interval is half of Raft's default leader lease.
 const probeInterval = 250 * time.Millisecond
 
 // A callKey identifies a call by the remote member and the caller's ID for it.
@@ -68,7 +68,8 @@ func (t *Transport) send(request header, args any) *call {
 	return c
 }
 
-// transfer starts a call with a MsgSnap, and returns when the peer has processed the data. size only scales the timeout.
+// transfer starts a call with a MsgSnap, and returns when the peer has processed the data. size only scales the
+// timeout.
 func (t *Transport) transfer(request header, args any, data io.Reader, size int64) *call {
 	c := t.newCall(request, nil)
 	if c.isDone() {
@@ -155,7 +156,8 @@ func (t *Transport) onResponse(session context.Context, h header, encoded []byte
 }
 
 // onLoss fails the calls to a member, because a report does not identify the lost messages. Snapshot transfers have
-// their own connections and results, and the calls of an ended session fail by themselves. Only an append can be too large.
+// their own connections and results, and the calls of an ended session fail by themselves. Only an append can be too
+// large.
 func (t *Transport) onLoss(loss sidecar.Loss) {
 	t.mu.Lock()
 	name, tooLarge, failed := t.members.name(loss.Member), loss.Reason == "too_large", false

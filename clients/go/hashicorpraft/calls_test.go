@@ -65,7 +65,8 @@ func (s *server) awaitLink(t *testing.T, to *server) {
 		// Appends have their own stream. A probe for a planted response tests it without involving Raft.
 		c := s.newCall(header{kind: msgApp, to: to.member, probe: true}, nil)
 		to.mu.Lock()
-		to.served[callKey{s.member, c.request.call}] = encode(header{kind: msgAppResp, from: to.member, to: s.member, call: c.request.call}, nil)
+		to.served[callKey{s.member, c.request.call}] = encode(header{kind: msgAppResp, from: to.member, to: s.member,
+			call: c.request.call}, nil)
 		to.mu.Unlock()
 		s.client.Send(c.message)
 		if c.wait(nil) != nil || next(t, s.heartbeat(to)) != nil {
@@ -134,7 +135,8 @@ func testCalls(t *testing.T, a, b, c *server) {
 	})
 	// Each request is accepted once. One that reached Raft again would block the later ones.
 	for _, kind := range []string{"MsgApp", "MsgAppResp"} {
-		for _, action := range []string{`"drop", "limit": 2`, `"duplicate"`, `"reorder", "delay": "400ms"`, `"delay", "delay": "800ms", "limit": 1`} {
+		for _, action := range []string{`"drop", "limit": 2`, `"duplicate"`, `"reorder", "delay": "400ms"`,
+			`"delay", "delay": "800ms", "limit": 1`} {
 			run("CallSurvives/"+kind+"/"+strings.Split(action, `"`)[1], func(t *testing.T) {
 				for _, call := range []func(){
 					func() { a.replicate(t, b, batch(1, 0)) },
@@ -266,14 +268,16 @@ func testCalls(t *testing.T, a, b, c *server) {
 		equal(t, b.violations(t), []string{"leader-completeness"})
 	})
 	run("SentHistoryKeepsAddresses", func(t *testing.T) {
-		former := raft.Configuration{Servers: []raft.Server{{ID: b.id, Address: b.address}, {ID: c.id, Address: "127.0.0.1:9"}}}
+		former := raft.Configuration{Servers: []raft.Server{{ID: b.id, Address: b.address},
+			{ID: c.id, Address: "127.0.0.1:9"}}}
 		args := batch(2, 0)
 		args.Entries = []*raft.Log{{Index: 2, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(former)}}
 		a.replicate(t, b, args)
 		equal(t, strings.Contains(string(a.request(t, "GET", "/v1/status", "")), string(c.address)), true)
 	})
 	run("VotersFollowStoredAndOverwrittenConfigurations", func(t *testing.T) {
-		servers := []raft.Server{{ID: a.id, Address: a.address}, {ID: b.id, Address: b.address}, {ID: c.id, Address: c.address}}
+		servers := []raft.Server{{ID: a.id, Address: a.address}, {ID: b.id, Address: b.address},
+			{ID: c.id, Address: c.address}}
 		entry := func(index uint64, voters int) *raft.Log {
 			data := raft.EncodeConfiguration(raft.Configuration{Servers: servers[:voters]})
 			return &raft.Log{Index: index, Term: 1, Type: raft.LogConfiguration, Data: data}

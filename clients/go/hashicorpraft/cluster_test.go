@@ -33,9 +33,11 @@ func (n *node) start(t *testing.T, recovered ...raft.Server) {
 	n.attach(t, Config{Logs: n.logs, Snapshots: n.snapshots})
 	config := raft.DefaultConfig()
 	config.LocalID, config.LogLevel, config.TrailingLogs, config.ShutdownOnRemove = n.id, "WARN", 1, false
-	config.HeartbeatTimeout, config.ElectionTimeout, config.LeaderLeaseTimeout = 3*time.Second, 3*time.Second, 3*time.Second
+	config.HeartbeatTimeout, config.ElectionTimeout, config.LeaderLeaseTimeout = 3*time.Second, 3*time.Second,
+		3*time.Second
 	if recovered != nil {
-		is(t, raft.RecoverCluster(config, &raft.MockFSM{}, n.logs, n.logs, n.snapshots, n.Transport, raft.Configuration{Servers: recovered}), nil)
+		is(t, raft.RecoverCluster(config, &raft.MockFSM{}, n.logs, n.logs, n.snapshots, n.Transport,
+			raft.Configuration{Servers: recovered}), nil)
 	}
 	var err error
 	n.fsm = &raft.MockFSM{}

@@ -11,7 +11,8 @@ import (
 func Example() {
 	config := raft.DefaultConfig()
 	config.LocalID = "node-1"
-	fsm, logs, stable, snapshots := &raft.MockFSM{}, raft.NewInmemStore(), raft.NewInmemStore(), raft.NewInmemSnapshotStore()
+	fsm, logs, stable, snapshots := &raft.MockFSM{}, raft.NewInmemStore(), raft.NewInmemStore(),
+		raft.NewInmemSnapshotStore()
 
 	transport, err := hashicorpraft.New(hashicorpraft.Config{
 		Sidecar: sidecar.Config{URL: "http://127.0.0.1:2381", Cluster: 1},

@@ -8,7 +8,8 @@ import (
 )
 
 func TestTooLargeFailsOnlyAppendsAndLowersLimitOnce(t *testing.T) {
-	transport := &Transport{session: context.Background(), members: &membership{}, pending: map[callKey]*call{}, sizeLimits: map[uint64]int{}}
+	transport := &Transport{session: context.Background(), members: &membership{}, pending: map[callKey]*call{},
+		sizeLimits: map[uint64]int{}}
 	start := func(kind uint64) *call { return transport.newCall(header{kind: kind, to: 2}, nil) }
 	first, second, heartbeat := start(msgApp), start(msgApp), start(msgHeartbeat)
 	for range 2 { // One report for each append.

@@ -21,8 +21,9 @@ import (
 // its removal, and a removed leader still commits it.
 const idleTimeout = 3 * time.Second
 
-// MemberID returns the member ID of a server, as "rafthttp member-id --server-id" does. A server ID of 1 to 16 lowercase
-// hexadecimal digits without a leading zero is that number. Any other maps to the first 8 bytes of its SHA-256 hash.
+// MemberID returns the member ID of a server, as "rafthttp member-id --server-id" does. A server ID of 1 to 16
+// lowercase hexadecimal digits without a leading zero is that number. Any other maps to the first 8 bytes of its
+// SHA-256 hash.
 func MemberID(id raft.ServerID) uint64 {
 	if n, err := strconv.ParseUint(string(id), 16, 64); err == nil && n != 0 && strconv.FormatUint(n, 16) == string(id) {
 		return n
@@ -57,7 +58,8 @@ type peer struct {
 }
 
 func newMembership(config Config, client *sidecar.Client) *membership {
-	m := &membership{config: config, client: client, log: cmp.Or(config.Sidecar.Logger, slog.Default()), peers: map[uint64]*peer{}}
+	m := &membership{config: config, client: client, log: cmp.Or(config.Sidecar.Logger, slog.Default()),
+		peers: map[uint64]*peer{}}
 	m.reload()
 	go m.forgetIdlePeers()
 	return m
@@ -222,8 +224,8 @@ func (m *membership) forgetIdlePeers() {
 	}
 }
 
-// neglectsPeer reports whether Raft follows no leader, and yet does not call a configured peer. A leader may have removed
-// that peer with an entry that it has sent to no one, because all its followers are down.
+// neglectsPeer reports whether Raft follows no leader, and yet does not call a configured peer. A leader may have
+// removed that peer with an entry that it has sent to no one, because all its followers are down.
 func (m *membership) neglectsPeer() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -19,8 +19,8 @@ import (
 	"rafthttp.dev/sidecar"
 )
 
-// The causes of a failed call, besides [sidecar.ErrNotConnected], [raft.ErrTransportShutdown] and the peer's errors. The
-// peer may have executed the request all the same.
+// The causes of a failed call, besides [sidecar.ErrNotConnected], [raft.ErrTransportShutdown] and the peer's errors.
+// The peer may have executed the request all the same.
 var (
 	ErrLost    = errors.New("request or response lost")
 	ErrTimeout = errors.New("call timed out")
@@ -184,18 +184,24 @@ func (t *Transport) SetHeartbeatHandler(handler func(raft.RPC)) {
 }
 
 // RequestVote implements [raft.Transport].
-func (t *Transport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+func (t *Transport) RequestVote(
+	id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse,
+) error {
 	t.observeTerm(args.Term)
 	return t.send(header{kind: msgVote, to: t.members.resolve(id, target)}, args).wait(resp)
 }
 
 // RequestPreVote implements [raft.WithPreVote].
-func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+func (t *Transport) RequestPreVote(
+	id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse,
+) error {
 	return t.send(header{kind: msgPreVote, to: t.members.resolve(id, target)}, args).wait(resp)
 }
 
 // TimeoutNow implements [raft.Transport].
-func (t *Transport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
+func (t *Transport) TimeoutNow(
+	id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse,
+) error {
 	t.mu.Lock()
 	term := t.leaderTerm // The request itself has no term.
 	t.mu.Unlock()
@@ -204,7 +210,13 @@ func (t *Transport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args
 
 // InstallSnapshot implements [raft.Transport]. It streams the data, which can have any size. That size may differ from
 // args.Size, for example if a wrapper compresses the data.
-func (t *Transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+func (t *Transport) InstallSnapshot(
+	id raft.ServerID,
+	target raft.ServerAddress,
+	args *raft.InstallSnapshotRequest,
+	resp *raft.InstallSnapshotResponse,
+	data io.Reader,
+) error {
 	h := header{kind: msgSnap, to: t.members.resolve(id, target), unchecked: t.isStale(args.Term, args.LastLogTerm)}
 	return t.transfer(h, args, data, args.Size).wait(resp)
 }
@@ -216,7 +228,8 @@ func (t *Transport) observeTerm(term uint64) {
 }
 
 // isStale reports whether a leader's request may contain a later leader's entries or commit index. Raft's replication
-// goroutines outlive their term, and then send those under the old one. The safety checker cannot interpret such a request.
+// goroutines outlive their term, and then send those under the old one. The safety checker cannot interpret such a
+// request.
 func (t *Transport) isStale(term, lastLogTerm uint64) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -44,8 +44,8 @@ const campaignTransfer = "CampaignTransfer"
 const uncheckedMark = "Unchecked"
 
 var responseKinds = map[uint64]uint64{
-	msgApp: msgAppResp, msgSnap: msgAppResp, msgHeartbeat: msgHeartbeatResp, msgVote: msgVoteResp, msgPreVote: msgPreVoteResp,
-	msgTimeoutNow: msgTransferLeader, // raftpb has no response to it, and this type is otherwise unused.
+	msgApp: msgAppResp, msgSnap: msgAppResp, msgHeartbeat: msgHeartbeatResp, msgVote: msgVoteResp,
+	msgPreVote: msgPreVoteResp, msgTimeoutNow: msgTransferLeader, // raftpb has no response to it, and this type is otherwise unused.
 }
 
 // newRequest returns an empty request for a message type, or nil for the type of a response.
@@ -95,7 +95,8 @@ func contextEntry(e *raft.Log) layout { return layout{1: &e.Type, 2: &e.Extensio
 // layouts maps a header and a body, which may be nil, to a raftpb.Message and to the message in its context.
 // WIRE: positions are field numbers, so add fields only at the end.
 func layouts(h *header, body any, encodedContext *[]byte) (pb, context layout) {
-	pb = layout{pbType: &h.kind, pbTo: &h.to, pbFrom: &h.from, pbTerm: &h.term, pbIndex: &h.index, pbReject: &h.reject, pbContext: encodedContext}
+	pb = layout{pbType: &h.kind, pbTo: &h.to, pbFrom: &h.from, pbTerm: &h.term, pbIndex: &h.index, pbReject: &h.reject,
+		pbContext: encodedContext}
 	var rest layout
 	others := func(rpc *raft.RPCHeader, fields ...any) {
 		rest = append(layout{1: &rpc.ProtocolVersion, 2: &rpc.ID, 3: &rpc.Addr}, fields...)

@@ -62,8 +62,8 @@ func Peers(urls map[uint64][]string) []sidecar.Peer {
 	return peers
 }
 
-// ExitIfRejected takes the error of a stopped sidecar client. If the member was removed or the sidecar belongs to another
-// member, it exits with status 3, which indicates that a restart will not help.
+// ExitIfRejected takes the error of a stopped sidecar client. If the member was removed or the sidecar belongs to
+// another member, it exits with status 3, which indicates that a restart will not help.
 func ExitIfRejected(err error) {
 	if !errors.Is(err, sidecar.ErrClosed) {
 		log.Print(err)

@@ -13,8 +13,10 @@ import (
 )
 
 func main() {
-	groups := flag.Uint64("groups", 64, "number of Raft groups; must be the same on all members and cannot be changed after the first start")
-	electionTimeout := flag.Duration("election-timeout", time.Second, "minimum time without a heartbeat before a follower starts an election")
+	groups := flag.Uint64("groups", 64,
+		"number of Raft groups; must be the same on all members and cannot be changed after the first start")
+	electionTimeout := flag.Duration("election-timeout", time.Second,
+		"minimum time without a heartbeat before a follower starts an election")
 	options := must(server.ParseOptions())
 	if *electionTimeout < 2*tick {
 		log.Fatalf("invalid --election-timeout %v: must be at least %v", *electionTimeout, 2*tick)

@@ -147,7 +147,8 @@ func (s *store) Step(session context.Context, envelope etcdraft.Envelope) error 
 	// Proposals are exempt because a forwarded proposal keeps the ID of its original sender.
 	isFromMember := m.GetFrom() == s.replicaOn(envelope.Member, group) || m.GetType() == raftpb.MsgProp
 	if !isFromMember || m.GetTo() != s.replicaOn(s.local, group) {
-		return fmt.Errorf("misaddressed message from member %x (sender replica %x, recipient replica %x, group %d)", envelope.Member, m.GetFrom(), m.GetTo(), group)
+		return fmt.Errorf("misaddressed message from member %x (sender replica %x, recipient replica %x, group %d)",
+			envelope.Member, m.GetFrom(), m.GetTo(), group)
 	}
 	if err := s.mailboxes.put(session, group, m); err != nil {
 		return err

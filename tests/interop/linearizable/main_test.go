@@ -23,7 +23,8 @@ func TestCheck(t *testing.T) {
 		"unwritten key":        {`{"client":2,"key":"l","value":"","begin":40,"end":50}`, porcupine.Ok},
 		"unacknowledged put applied": {`{"client":3,"key":"k","put":true,"value":"3","begin":5,"end":6,"unknown":true}
 {"client":2,"key":"k","value":"3","begin":40,"end":50}`, porcupine.Ok},
-		"unacknowledged put applied then reverted": {`{"client":3,"key":"k","put":true,"value":"3","begin":5,"end":6,"unknown":true}
+		"unacknowledged put applied then reverted": {
+			`{"client":3,"key":"k","put":true,"value":"3","begin":5,"end":6,"unknown":true}
 {"client":2,"key":"k","value":"3","begin":40,"end":50}
 {"client":2,"key":"k","value":"2","begin":60,"end":70}`, porcupine.Illegal},
 	} {

@@ -83,7 +83,8 @@ func open(network string) int {
 	}{flags: syscall.IFF_TUN | syscall.IFF_NO_PI}
 	device := fmt.Sprint("wan", os.Getpid())
 	copy(request.name[:], device)
-	if _, _, errno := syscall.Syscall(syscall.SYS_IOCTL, uintptr(tun), syscall.TUNSETIFF, uintptr(unsafe.Pointer(&request))); errno != 0 {
+	_, _, errno := syscall.Syscall(syscall.SYS_IOCTL, uintptr(tun), syscall.TUNSETIFF, uintptr(unsafe.Pointer(&request)))
+	if errno != 0 {
 		log.Fatal("cannot create TUN device: ", errno)
 	}
 	// Use CUBIC congestion control, the Linux default, because it fills the link's queue, whereas BBR does not.

@@ -175,7 +175,8 @@ pub(super) struct Receiver<C: TypeConfig> {
     calls: Arc<Calls<C>>,
     /// The route of the next append for Raft.
     pub(super) route: Route,
-    /// The appends that have overtaken it. Raft must not see them yet: the leader could take the conflict for a lost log.
+    /// The appends that have overtaken it. Raft must not see them yet: the leader could take the conflict for a lost
+    /// log.
     early: BTreeMap<u64, Append<C>>,
     /// The latest responses, with their sequence numbers.
     responses: Arc<Mutex<VecDeque<(u64, Message)>>>,

@@ -61,7 +61,9 @@ async fn fails_reads_on_isolated_leader_across_sidecar_restarts() {
         }
     };
     select! {
-        () = until(async || raft.ensure_linearizable(openraft::ReadPolicy::ReadIndex).await.is_ok()) => panic!("stale read"),
+        () = until(async || raft.ensure_linearizable(openraft::ReadPolicy::ReadIndex).await.is_ok()) => {
+            panic!("stale read")
+        }
         () = restarts => assert!(raft.is_leader()),
     }
 }

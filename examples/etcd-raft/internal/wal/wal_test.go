@@ -36,7 +36,8 @@ func expect(t *testing.T, l *Log, group, snapshot, last uint64) {
 	t.Helper()
 	got, err := fullRecord(l.groups[group])
 	check(t, err)
-	if got.GetVote() != group || got.Snapshot.GetMetadata().GetIndex() != snapshot || uint64(len(got.Entries)) != last-snapshot {
+	if got.GetVote() != group || got.Snapshot.GetMetadata().GetIndex() != snapshot ||
+		uint64(len(got.Entries)) != last-snapshot {
 		t.Errorf("group %d: got %v, want its own vote, a snapshot at %d and entries up to %d", group, got, snapshot, last)
 	}
 }

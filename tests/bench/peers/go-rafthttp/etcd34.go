@@ -58,8 +58,8 @@ func newMsgApp(first uint64, count, size int, at int64) message {
 	for i := range entries {
 		entries[i] = raftpb.Entry{Term: 1, Index: first + uint64(i) + 1, Data: stamped(size, at)}
 	}
-	return raftpb.Message{Type: raftpb.MsgApp, From: sender, To: receiver, Term: 1, LogTerm: 1, Index: first, Commit: first,
-		Entries: entries}
+	return raftpb.Message{Type: raftpb.MsgApp, From: sender, To: receiver, Term: 1, LogTerm: 1, Index: first,
+		Commit: first, Entries: entries}
 }
 
 func unmarshal(bytes []byte) (m message) {

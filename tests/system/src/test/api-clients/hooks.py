@@ -17,7 +17,8 @@ positive = st.integers(min_value=1, max_value=2**64 - 1)
 schemathesis.openapi.format("uint64", unsigned.map(str))
 schemathesis.openapi.format("positive-uint64", positive.map(str))
 schemathesis.openapi.format("utc-time", st.datetimes().map(lambda time: time.isoformat() + "Z"))
-schemathesis.openapi.format("event-id", st.builds("{:016x}-{}-{}".format, unsigned, st.integers(0, 99), st.integers(0, 99)))
+schemathesis.openapi.format("event-id",
+                            st.builds("{:016x}-{}-{}".format, unsigned, st.integers(0, 99), st.integers(0, 99)))
 
 
 def truncate(response, **_):

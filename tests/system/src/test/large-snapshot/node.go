@@ -31,7 +31,8 @@ func (node) ReportSnapshot(_ uint64, status raft.SnapshotStatus) {
 }
 
 func describe(m *raftpb.Message) string {
-	return fmt.Sprintf("index %d, %d bytes, %x", m.Snapshot.Metadata.GetIndex(), len(m.Snapshot.Data), sha256.Sum256(m.Snapshot.Data))
+	return fmt.Sprintf("index %d, %d bytes, %x", m.Snapshot.Metadata.GetIndex(), len(m.Snapshot.Data),
+		sha256.Sum256(m.Snapshot.Data))
 }
 
 func main() {

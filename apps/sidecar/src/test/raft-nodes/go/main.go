@@ -29,7 +29,8 @@ func newNode(id, maxBytes uint64) node {
 		ConfState: voters, Index: proto.Uint64(1), Term: proto.Uint64(1)}}))
 	check(storage.SetHardState(&raftpb.HardState{Term: proto.Uint64(1), Commit: proto.Uint64(1)}))
 	config := &raft.Config{ID: id, ElectionTick: 1 << 30, HeartbeatTick: 1, Storage: storage, MaxSizePerMsg: maxBytes,
-		MaxCommittedSizePerReady: 1 << 20, MaxInflightMsgs: 16, Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}}
+		MaxCommittedSizePerReady: 1 << 20, MaxInflightMsgs: 16,
+		Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}}
 	return node{must(raft.NewRawNode(config)), storage}
 }
 

@@ -12,8 +12,14 @@ type Node = RawNode<MemStorage>;
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
 fn start(id: u64, max_size_per_msg: u64) -> Result<Node> {
-    let config =
-        Config { id, election_tick: 1 << 30, heartbeat_tick: 1, max_size_per_msg, max_inflight_msgs: 16, ..Config::default() };
+    let config = Config {
+        id,
+        election_tick: 1 << 30,
+        heartbeat_tick: 1,
+        max_size_per_msg,
+        max_inflight_msgs: 16,
+        ..Config::default()
+    };
     let storage = MemStorage::new_with_conf_state((vec![1, 2, 3], vec![]));
     Ok(RawNode::new(&config, storage, &slog::Logger::root(slog::Discard, slog::o!()))?)
 }

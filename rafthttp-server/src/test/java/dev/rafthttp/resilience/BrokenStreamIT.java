@@ -103,7 +103,8 @@ class BrokenStreamIT {
 
             Collections.sort(pausesNanos);
             System.out.printf(
-                    "%s dialect, %d cuts, seed %d: %d messages sent, %d received, %s; traffic back after median %d ms, longest %d ms%n",
+                    "%s dialect, %d cuts, seed %d: %d messages sent, %d received, %s; traffic back after median"
+                            + " %d ms, longest %d ms%n",
                     dialect.label(),
                     cuts,
                     SEED,

@@ -185,9 +185,9 @@ class MemberIdentityIT {
                 .untilAsserted(() -> assertThat(dials.texts())
                         .anySatisfy(line -> assertThat(line)
                                 .contains("peer 4 cannot be reached at " + three.url())
-                                .contains(
-                                        "SANs URI:spiffe://example.org/member/3) contains neither the host 127.0.0.1 nor a"
-                                                + " URI for member 4")));
+                                .contains("SANs URI:spiffe://example.org/member/3) contains neither the host"
+                                        + " 127.0.0.1 nor a"
+                                        + " URI for member 4")));
         assertThat(Stream.of(Lane.MSGAPP, Lane.MESSAGE).noneMatch(lane -> one.isAttached(new MemberId(4), lane)))
                 .isTrue();
     }

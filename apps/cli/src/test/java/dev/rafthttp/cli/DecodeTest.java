@@ -135,9 +135,9 @@ class DecodeTest {
         assertThat(errLines())
                 .singleElement()
                 .asString()
-                .matches(
-                        "rafthttp decode: cannot decode .*cut: corrupt frame at offset 406: capture truncated in the frame"
-                                + " starting at offset \\d+");
+                .matches("rafthttp decode: cannot decode .*cut: corrupt frame at offset 406: capture truncated"
+                        + " in the frame"
+                        + " starting at offset \\d+");
     }
 
     @Test

@@ -51,7 +51,8 @@ class FailedStartTest {
         --listen-peer-urls | sidecar --member-id=1 --cluster-id=1 --listen-peer-urls=$USED --listen-node=$FREE
         --listen-node      | relay --initial-cluster=a=$FREE --targets=a=$FREE --listen-node=$USED
         --initial-cluster  | relay --initial-cluster=a=$USED --targets=a=$FREE --listen-node=$FREE
-        --listen-uplink    | relay --initial-cluster=a=$FREE --targets=a=$FREE --listen-node=$FREE --local=a --listen-uplink=$USED
+        --listen-uplink \
+            | relay --initial-cluster=a=$FREE --targets=a=$FREE --listen-node=$FREE --local=a --listen-uplink=$USED
         """)
     void shouldReportOptionAndCleanUpWhenPortIsInUse(String option, String command) throws IOException {
         try (ServerSocket used = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

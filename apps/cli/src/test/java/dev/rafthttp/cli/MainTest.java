@@ -132,9 +132,11 @@ class MainTest {
 
         assertThat(errLines())
                 .containsExactly(
-                        "rafthttp member-id: warning: ignoring unrecognized environment variable RAFTHTTP_ADVERTISE_URL",
+                        "rafthttp member-id: warning: ignoring unrecognized environment variable"
+                                + " RAFTHTTP_ADVERTISE_URL",
                         "rafthttp member-id: warning: ignoring unrecognized environment variable RAFTHTTP_CONFIG",
-                        "rafthttp member-id: warning: ignoring unrecognized environment variable RAFTHTTP_INITIAL_CLUSTR");
+                        "rafthttp member-id: warning: ignoring unrecognized environment variable"
+                                + " RAFTHTTP_INITIAL_CLUSTR");
     }
 
     @ParameterizedTest

@@ -45,8 +45,8 @@ class ForwarderIT {
     @Test
     void shouldForwardHeadersUnchanged() {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(
-                    "GET /members?x=%2Fy&z HTTP/1.1\nHost: somewhere\nX-Etcd-Cluster-ID: cafe\nX-Twice: 1\nX-Twice: 2\n\n");
+            client.send("GET /members?x=%2Fy&z HTTP/1.1\nHost: somewhere\nX-Etcd-Cluster-ID: cafe\nX-Twice: 1\n"
+                    + "X-Twice: 2\n\n");
             try (RawConnection next = origin.accept()) {
                 String headers = next.headers();
                 assertThat(headers).startsWith("GET /members?x=%2Fy&z HTTP/1.1\n");

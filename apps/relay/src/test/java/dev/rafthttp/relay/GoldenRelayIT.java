@@ -87,8 +87,8 @@ class GoldenRelayIT {
         if (raft.processed().isEmpty() && next.headers().startsWith("GET " + Protocol.pullPath(type, READER) + " ")) {
             close(stream);
             stream = next;
-            next.send(
-                            "HTTP/1.1 200 OK\nX-Etcd-Cluster-ID: cafe\nX-Server-Version: 3.6.0\nTransfer-Encoding: chunked\n\n")
+            next.send("HTTP/1.1 200 OK\nX-Etcd-Cluster-ID: cafe\nX-Server-Version: 3.6.0\n"
+                            + "Transfer-Encoding: chunked\n\n")
                     .send(Integer.toHexString(golden.bytes().length) + "\n")
                     .send(golden.bytes())
                     .send("\n");
@@ -148,7 +148,8 @@ class GoldenRelayIT {
                 RawConnection client = RawConnection.to(frontendOfReader)) {
             relay.membership().put(Relays.member(READER, frontendOfReader, target.url()));
             client.send("POST " + path + " HTTP/1.1\nHost: any\nX-Server-From: " + WRITER
-                    + "\nX-Server-Version: 3.6.0\nX-Etcd-Cluster-ID: cafe\nContent-Type: application/octet-stream\nContent-Length: "
+                    + "\nX-Server-Version: 3.6.0\nX-Etcd-Cluster-ID: cafe\nContent-Type:"
+                    + " application/octet-stream\nContent-Length: "
                     + body.length
                     + "\n\n");
             Thread sending = new Thread(() -> client.send(body), "sender");

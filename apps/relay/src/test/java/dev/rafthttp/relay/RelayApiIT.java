@@ -364,7 +364,8 @@ class RelayApiIT {
                 "{\"name\":\"\",\"frontend\":\"ftp://x:1\",\"target\":7,\"uplink\":\"x\"}",
                 "unknown field uplink (supported: id, name, frontend, learner, target);"
                         + " invalid name \"\": expected a non-blank name without '=' or ',';"
-                        + " invalid frontend \"ftp://x:1\": expected http://HOST:PORT; unsupported scheme; invalid target"
+                        + " invalid frontend \"ftp://x:1\": expected http://HOST:PORT; unsupported scheme;"
+                        + " invalid target"
                         + " 7: expected http://HOST:PORT; the scheme must be http or https");
         assertBadRequest(
                 "/v1/members/b",

@@ -43,8 +43,8 @@ class RelayedStreamIT {
         try (RawConnection b = requestStream("3.5.30");
                 RawConnection responding = a.accept()) {
             assertThat(responding.headers()).contains("X-Server-From: b\n", "X-Server-Version: 3.5.30\n");
-            responding.send(
-                    "HTTP/1.1 200 OK\nX-Etcd-Cluster-ID: cafe\nX-Server-Version: 3.4.23\nTransfer-Encoding: chunked\n\n");
+            responding.send("HTTP/1.1 200 OK\nX-Etcd-Cluster-ID: cafe\nX-Server-Version: 3.4.23\nTransfer-Encoding:"
+                    + " chunked\n\n");
 
             assertThat(b.headers()).startsWith("HTTP/1.1 200 OK\n").contains("X-Server-Version: 3.4.23\n");
         }
@@ -71,7 +71,8 @@ class RelayedStreamIT {
             responding.headers();
             responding
                     .send("HTTP/1.1 404 Not Found\nContent-Type: text/plain; charset=utf-8\nX-Twice: 1\nX-Twice: 2\n"
-                            + "X-Etcd-Cluster-Id: cafe\nX-Server-Version: 3.7.3\nDate: then\nConnection: close\nContent-Length: "
+                            + "X-Etcd-Cluster-Id: cafe\nX-Server-Version: 3.7.3\nDate: then\nConnection:"
+                            + " close\nContent-Length: "
                             + body.length() + "\n\n")
                     .send(body.getBytes(StandardCharsets.US_ASCII));
 

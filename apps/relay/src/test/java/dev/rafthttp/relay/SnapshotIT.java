@@ -25,7 +25,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Verifies that {@code POST /raft/snapshot} is stored and forwarded, and that failures propagate in both directions. */
+/**
+ * Verifies that {@code POST /raft/snapshot} is stored and forwarded, and that failures propagate in both directions.
+ */
 class SnapshotIT extends RelayFixture {
     private static final Message MESSAGE = Message.newBuilder()
             .setType(MessageType.MsgSnap)

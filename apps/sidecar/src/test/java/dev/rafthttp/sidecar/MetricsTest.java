@@ -70,10 +70,10 @@ class MetricsTest extends SidecarPair {
         assertThat(value(sent, "etcd_network_peer_sent_bytes_total{To=\"b\"}")).isEqualTo(bytes);
         assertThat(value(sent, "etcd_network_active_peers{Local=\"a\",Remote=\"b\"}"))
                 .isEqualTo(1);
-        assertThat(
-                        value(
-                                received,
-                                "rafthttp_received_messages_total{lane=\"message\",local=\"b\",peer=\"a\",type=\"MsgAppResp\"}"))
+        assertThat(value(
+                        received,
+                        "rafthttp_received_messages_total"
+                                + "{lane=\"message\",local=\"b\",peer=\"a\",type=\"MsgAppResp\"}"))
                 .isEqualTo(1_000);
         assertThat(value(received, "etcd_network_peer_received_bytes_total{From=\"a\"}"))
                 .isEqualTo(bytes);

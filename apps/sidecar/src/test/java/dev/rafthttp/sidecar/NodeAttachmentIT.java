@@ -111,8 +111,8 @@ class NodeAttachmentIT extends SidecarPair {
     }
 
     /**
-     * The backlog fills the node's queue, the receiver's transport and the socket buffers. For ungrouped messages, it also
-     * fills the sender's queue.
+     * The backlog fills the node's queue, the receiver's transport and the socket buffers. For ungrouped messages, it
+     * also fills the sender's queue.
      */
     @ParameterizedTest
     @CsvSource({"PUSH, MsgApp, 0", "PUSH, MsgProp, 0", "PUSH, MsgApp, 7", "ETCD, MsgApp, 0", "ETCD, MsgProp, 0"})

@@ -141,9 +141,9 @@ class SessionTest extends SidecarPair {
     void shouldAttachWhenHelloFollowsRequestInSameWrite() throws Exception {
         start(optionsOfA());
         ByteArrayOutputStream all = new ByteArrayOutputStream();
-        all.writeBytes(
-                "GET /v1/session HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: rafthttp-session\r\n\r\n"
-                        .getBytes(StandardCharsets.US_ASCII));
+        all.writeBytes(("GET /v1/session HTTP/1.1\r\nHost: localhost\r\n"
+                        + "Connection: Upgrade\r\nUpgrade: rafthttp-session\r\n\r\n")
+                .getBytes(StandardCharsets.US_ASCII));
         FromNode.newBuilder().setHello(HELLO).build().writeDelimitedTo(all);
         try (RawConnection socket = RawConnection.to(nodeA)) {
             socket.send(all.toByteArray());

@@ -49,8 +49,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The client keeps one session with the sidecar. If the session ends, or this process is suspended for 4 s, the
  * client discards its queues in both directions, reports the recipients as unreachable, and reconnects after 100 ms to
  * 1 s. It uses five daemon threads, and up to two more for each snapshot in flight. At most 32 transfers to a member
- * run at once; further ones wait. A snapshot that the recipient's node holds no longer counts. Returned futures complete
- * on the thread that calls the reports, so dependent actions must not block.
+ * run at once; further ones wait. A snapshot that the recipient's node holds no longer counts. Returned futures
+ * complete on the thread that calls the reports, so dependent actions must not block.
  */
 public final class SidecarClient implements AutoCloseable {
     private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
@@ -324,9 +324,9 @@ public final class SidecarClient implements AutoCloseable {
     }
 
     /**
-     * Returns a future that completes when the client stops permanently. It completes normally after {@link #close}, and
-     * fails with {@link WrongSidecarException} or {@link RemovedMemberException} if the node must stop. A removal is
-     * first reported through {@link RaftCallback#reportRemoved}.
+     * Returns a future that completes when the client stops permanently. It completes normally after {@link #close},
+     * and fails with {@link WrongSidecarException} or {@link RemovedMemberException} if the node must stop. A removal
+     * is first reported through {@link RaftCallback#reportRemoved}.
      */
     public CompletableFuture<Void> stopped() {
         return stopped.copy();

@@ -124,7 +124,9 @@ public final class MicroRaftGroups implements AutoCloseable {
         link.forgetPeer(id);
     }
 
-    /** Transfers the leadership of every group that this member leads, like {@link MicroRaftMember#transferLeadership}. */
+    /**
+     * Transfers the leadership of every group that this member leads, like {@link MicroRaftMember#transferLeadership}.
+     */
     public CompletableFuture<Void> transferLeadership() {
         return CompletableFuture.allOf(
                 replicas.values().stream().map(GroupReplica::transferLeadership).toArray(CompletableFuture<?>[]::new));

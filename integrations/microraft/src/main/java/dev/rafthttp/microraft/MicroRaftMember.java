@@ -247,8 +247,8 @@ public final class MicroRaftMember implements AutoCloseable {
         }
 
         /**
-         * Connects to the peers through a custom link, such as a test's. The member does not manage its peers, and sends
-         * each snapshot chunk as one message.
+         * Connects to the peers through a custom link, such as a test's. The member does not manage its peers, and
+         * sends each snapshot chunk as one message.
          *
          * @param factory creates an unstarted link that delivers to the given callback. The member starts and closes it
          */

@@ -36,8 +36,8 @@ public final class MicroRaftTransport implements Transport {
     private final @Nullable ChunkUploads chunks;
 
     /**
-     * The highest index accepted as a follower or replicated as the leader since startup, or 0. {@link LogBacktracking} skips
-     * back to it, so it must not be below the commit index: MicroRaft would lower that to match an append.
+     * The highest index accepted as a follower or replicated as the leader since startup, or 0. {@link LogBacktracking}
+     * skips back to it, so it must not be below the commit index: MicroRaft would lower that to match an append.
      */
     private long lastAcceptedIndex;
 

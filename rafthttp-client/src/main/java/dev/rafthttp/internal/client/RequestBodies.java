@@ -16,7 +16,9 @@ import org.eclipse.jetty.util.Callback;
 final class RequestBodies {
     private RequestBodies() {}
 
-    /** Returns a body that is written in {@linkplain Buffers#split small pieces} and is not retained once it is sent. */
+    /**
+     * Returns a body that is written in {@linkplain Buffers#split small pieces} and is not retained once it is sent.
+     */
     static Request.Content of(String contentType, List<ByteBuffer> buffers) {
         List<ByteBuffer> pieces = new ArrayList<>();
         buffers.forEach(buffer -> Collections.addAll(pieces, Buffers.split(buffer)));

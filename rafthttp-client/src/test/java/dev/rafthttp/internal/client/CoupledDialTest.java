@@ -178,7 +178,8 @@ class CoupledDialTest {
     @Test
     void shouldReportFailureWithoutRedialWhenRejected() {
         respondToMessageStream(
-                "HTTP/1.1 412 Precondition Failed\r\nX-Etcd-Cluster-ID: dead\r\nContent-Length: 20\r\n\r\ncluster ID mismatch\n");
+                "HTTP/1.1 412 Precondition Failed\r\nX-Etcd-Cluster-ID: dead\r\nContent-Length: 20\r\n\r\n"
+                        + "cluster ID mismatch\n");
         manager.dial(REMOTE, StreamType.MESSAGE);
 
         awaitEvents("refused message");
@@ -190,7 +191,8 @@ class CoupledDialTest {
     @Test
     void shouldReportRemovalWhenPeerReturns410() {
         respondToMessageStream(
-                "HTTP/1.1 410 Gone\r\nX-Etcd-Cluster-ID: c1\r\nX-Server-Version: 3.6.0\r\nContent-Length: 15\r\n\r\nremoved member\n");
+                "HTTP/1.1 410 Gone\r\nX-Etcd-Cluster-ID: c1\r\nX-Server-Version: 3.6.0\r\nContent-Length:"
+                        + " 15\r\n\r\nremoved member\n");
         manager.dial(REMOTE, StreamType.MESSAGE);
 
         awaitEvents("refused message");

@@ -189,7 +189,8 @@ class HttpPosterIT {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "HTTP/1.1 404 Not Found\r\nContent-Type: text/plain; charset=no-such-charset\r\nContent-Length: 2\r\n\r\nno",
+                "HTTP/1.1 404 Not Found\r\nContent-Type: text/plain; charset=no-such-charset\r\nContent-Length:"
+                        + " 2\r\n\r\nno",
                 "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok",
                 "HTTP/1.1 307 Temporary Redirect\r\nLocation: http://127.0.0.1:9/raft\r\nContent-Length: 0\r\n\r\n",
                 "HTTP/1.1 401 Unauthorized\r\nContent-Length: 0\r\n\r\n",

@@ -33,8 +33,8 @@ public final class FrameBuffer {
     static final int ARRAY_BYTES = 64 << 10;
 
     /**
-     * Target size of a write. It is slightly smaller than a pooled array, so that the last frame usually fits in the same
-     * array and one system call is enough.
+     * Target size of a write. It is slightly smaller than a pooled array, so that the last frame usually fits in the
+     * same array and one system call is enough.
      */
     public static final int WRITE_BYTES = ARRAY_BYTES - (4 << 10);
 

@@ -143,8 +143,8 @@ public final class PeerHealth implements InternalListener {
     }
 
     /**
-     * Returns the error for a new snapshot if the peer is known to be down: it is inactive, the last attempt to reach it
-     * failed within five seconds, and nothing has arrived from it since.
+     * Returns the error for a new snapshot if the peer is known to be down: it is inactive, the last attempt to reach
+     * it failed within five seconds, and nothing has arrived from it since.
      */
     public Optional<PeerUnreachableException> outage() {
         return Optional.ofNullable(failedAttempt)

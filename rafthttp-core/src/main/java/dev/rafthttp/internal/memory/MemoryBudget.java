@@ -182,7 +182,9 @@ public final class MemoryBudget {
         return requests;
     }
 
-    /** Returns the part of {@link #requests} that senders without a certificate share, because they can claim any ID. */
+    /**
+     * Returns the part of {@link #requests} that senders without a certificate share, because they can claim any ID.
+     */
     public Quota unauthenticatedRequests() {
         return unauthenticatedRequests;
     }

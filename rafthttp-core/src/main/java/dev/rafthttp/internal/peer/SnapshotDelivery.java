@@ -128,8 +128,8 @@ public final class SnapshotDelivery {
     }
 
     /**
-     * Charges a buffer to the memory budget until the transfer is complete. The caller must choose a size that fits in the
-     * budget.
+     * Charges a buffer to the memory budget until the transfer is complete. The caller must choose a size that fits in
+     * the budget.
      */
     public void chargeBuffer(int size) {
         memory.charge(size);

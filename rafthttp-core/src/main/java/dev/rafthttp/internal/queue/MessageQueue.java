@@ -216,8 +216,8 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     }
 
     /**
-     * Messages that were dequeued together, owned by the consumer. The messages remain charged to the memory budget until they
-     * are released.
+     * Messages that were dequeued together, owned by the consumer. The messages remain charged to the memory budget
+     * until they are released.
      */
     public final class Dequeued {
         private final @Nullable Consumer<Throwable> abort;

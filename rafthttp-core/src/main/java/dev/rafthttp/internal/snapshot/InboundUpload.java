@@ -64,7 +64,10 @@ final class InboundUpload {
      */
     private static final long HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** The maximum delay while the node holds the snapshot. It is short, because each held request occupies a connection. */
+    /**
+     * The maximum delay while the node holds the snapshot. It is short, because each held request occupies a
+     * connection.
+     */
     private static final long WAIT_HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private enum Phase {

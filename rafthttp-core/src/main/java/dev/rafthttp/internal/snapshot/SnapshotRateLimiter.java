@@ -18,8 +18,8 @@ public final class SnapshotRateLimiter {
     private static final int PIECES_PER_SECOND = 20;
 
     /**
-     * Beyond this delay, pieces shrink in proportion, so that hundreds of transfers each get their turn in time. WIRE: etcd
-     * aborts a request whose body stalls for 5 s.
+     * Beyond this delay, pieces shrink in proportion, so that hundreds of transfers each get their turn in time. WIRE:
+     * etcd aborts a request whose body stalls for 5 s.
      */
     private static final long LONG_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 

@@ -453,8 +453,8 @@ final class SnapshotUpload implements SnapshotTransfer {
 
     /**
      * A proxy also responds like this while it has no route to the peer, so only the peer's own response is trusted
-     * immediately. If a proxy keeps blocking uploads, separate data can still be posted. Inline data has no such fallback,
-     * because the proxy cannot tell whether the peer is a sidecar.
+     * immediately. If a proxy keeps blocking uploads, separate data can still be posted. Inline data has no such
+     * fallback, because the proxy cannot tell whether the peer is a sidecar.
      */
     private void onUnsupported(boolean isFromPeer, RaftTransportException cause) {
         if (accepted == null && (isFromPeer || (isLastAttempt() && !offer.inline()))) {

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the tasks that read a {@link SnapshotSource}, one at a time, and validates its size. This isolates transfers from
- * blocking and exceptions in user code. Thread-safe.
+ * Runs the tasks that read a {@link SnapshotSource}, one at a time, and validates its size. This isolates transfers
+ * from blocking and exceptions in user code. Thread-safe.
  */
 final class SourceReader {
 

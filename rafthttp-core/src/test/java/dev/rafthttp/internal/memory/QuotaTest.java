@@ -36,8 +36,8 @@ class QuotaTest {
 
         assertThatThrownBy(() -> unauthenticated.open().reserve(MIB))
                 .isInstanceOf(MemoryLimitException.class)
-                .hasMessage(
-                        "memory limit exceeded: cannot reserve 1 MiB (unauthenticated requests use 8.1 MiB of 8.1 MiB)");
+                .hasMessage("memory limit exceeded: cannot reserve 1 MiB (unauthenticated requests use 8.1 MiB of"
+                        + " 8.1 MiB)");
         peer.open().reserve(4 * MIB);
     }
 

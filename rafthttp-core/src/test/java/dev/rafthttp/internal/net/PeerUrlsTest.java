@@ -52,8 +52,10 @@ class PeerUrlsTest {
         "http://user:secret@a:2380, credentials are not allowed",
         "http://user:secret@a_b:2380, credentials are not allowed",
         "http:a, missing host",
-        "'http://a~b:1', 'invalid host or port \"a~b:1\": host names may contain only letters, digits, \"-\", \"_\" and \".\"'",
-        "'http://a_b:c', 'invalid host or port \"a_b:c\": host names may contain only letters, digits, \"-\", \"_\" and \".\"'"
+        "'http://a~b:1', 'invalid host or port \"a~b:1\": host names may contain only letters, digits, \"-\","
+                + " \"_\" and \".\"'",
+        "'http://a_b:c', 'invalid host or port \"a_b:c\": host names may contain only letters, digits, \"-\","
+                + " \"_\" and \".\"'"
     })
     void shouldReportReasonWhenUrlIsInvalid(String url, String reason) {
         assertThatThrownBy(() -> PeerUrls.check(List.of(URI.create("http://a:2380"), URI.create(url))))

@@ -324,9 +324,10 @@ public final class ConnectionLimiter implements Connection.Listener {
     }
 
     /**
-     * Assigns a connection to the member whose certificate it has, for requests that name no sender. etcd opens one such
-     * connection for each lease renewal in flight, so a member may have as many as all unauthenticated clients together.
-     * That applies only while half of the total remains for others. Further connections keep their current owner, if any.
+     * Assigns a connection to the member whose certificate it has, for requests that name no sender. etcd opens one
+     * such connection for each lease renewal in flight, so a member may have as many as all unauthenticated clients
+     * together. That applies only while half of the total remains for others. Further connections keep their current
+     * owner, if any.
      */
     public void admitCertified(Object member, EndPoint endPoint) {
         int extended = owned() < limits.total() / 2 ? limits.unauthenticated() : 0;

@@ -118,8 +118,9 @@ class MalformedRequestGuardTest {
 
     @Test
     void shouldReleaseInputBufferWhenCustomizerRejectsRequest() throws IOException {
-        String response = exchange(
-                "PUT / HTTP/1.1\r\nHost: localhost\r\nRejected: yes\r\nConnection: close\r\nContent-Length: 1\r\n\r\nx");
+        String response =
+                exchange("PUT / HTTP/1.1\r\nHost: localhost\r\nRejected: yes\r\nConnection: close\r\nContent-Length:"
+                        + " 1\r\n\r\nx");
 
         assertThat(response).startsWith("HTTP/1.1 403");
         await().until(() -> buffers.getLeaks().isEmpty());

@@ -234,7 +234,8 @@ class TrustChangesIT {
     @ParameterizedTest
     @CsvSource({
         "2001-01-01T00:00:00Z, 2002-01-01T00:00:00Z, client certificate has expired, expired at 2002-01-01T00:00:00Z",
-        "2101-01-01T00:00:00Z, 2102-01-01T00:00:00Z, client certificate is not yet valid, is not valid before 2101-01-01T00:00:00Z"
+        "2101-01-01T00:00:00Z, 2102-01-01T00:00:00Z, client certificate is not yet valid, is not valid before"
+                + " 2101-01-01T00:00:00Z"
     })
     void shouldLogDatesWhenCertificateIsOutsideValidityPeriod(Instant from, Instant until, String reason, String date)
             throws Exception {

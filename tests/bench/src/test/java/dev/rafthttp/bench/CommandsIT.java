@@ -111,10 +111,9 @@ class CommandsIT {
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
         assertThat(out.toString().lines())
                 .hasSize(3)
-                .anyMatch(
-                        line -> line.matches(
-                                "rafthttp peers=" + peers
-                                        + " size=128 window=2048 n=200  .* msg/s .* cpu .* us/msg  threads [1-9]\\d*  heap \\d+ KiB/peer"))
+                .anyMatch(line -> line.matches(
+                        "rafthttp peers=" + peers + " size=128 window=2048 n=200  .* msg/s .* cpu .* us/msg"
+                                + "  threads [1-9]\\d*  heap \\d+ KiB/peer"))
                 .last()
                 .asString()
                 .matches("rafthttp with 2 peers: \\d+ messages per second in total, [\\d.]+ us of CPU per message,"

@@ -55,8 +55,8 @@ final class Table {
 
     void print(PrintStream out) {
         out.println();
-        out.println(
-                "| cluster | scenario | faults | writes acknowledged | lost | replicas | healthy after | longest pause |");
+        out.println("| cluster | scenario | faults | writes acknowledged | lost | replicas | healthy after |"
+                + " longest pause |");
         out.println("|---|---|---|---|---|---|---|---|");
         lines.forEach(out::println);
         out.println();

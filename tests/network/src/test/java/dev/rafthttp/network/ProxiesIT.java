@@ -229,7 +229,8 @@ class ProxiesIT {
 
     private void printResults() {
         System.out.println(
-                "| proxy | mode | lost | reordered | unreachable | warnings | heartbeat p50, p99 (ms) | MsgApp p50, p99 (ms) |");
+                "| proxy | mode | lost | reordered | unreachable | warnings | heartbeat p50, p99 (ms) | MsgApp"
+                        + " p50, p99 (ms) |");
         for (Case each : cases) {
             Pair pair = each.pair;
             System.out.println(String.format(

@@ -87,11 +87,13 @@ class MainTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-        RAFTHTTP_NAME            | c                         | --name c is not listed in --initial-cluster (members: [a, b])
+        RAFTHTTP_NAME            | c \
+            | --name c is not listed in --initial-cluster (members: [a, b])
         RAFTHTTP_INITIAL_CLUSTER | a=http://h:1,b            | invalid --initial-cluster entry b: expected NAME=URL
         RAFTHTTP_INITIAL_CLUSTER | a=http://h:1,b=h:2        | h:2
         RAFTHTTP_INITIAL_CLUSTER | a=http://h:1,b=http://h:1 | duplicate peer URLs
-        RAFTHTTP_KV_URLS         | a=http://h:3              | --kv-urls and --initial-cluster list different members: [a] and [a, b]
+        RAFTHTTP_KV_URLS         | a=http://h:3 \
+            | --kv-urls and --initial-cluster list different members: [a] and [a, b]
         RAFTHTTP_LISTEN_KV       | nowhere                   | invalid --listen-kv nowhere: expected http://HOST:PORT
         """)
     void shouldPrintErrorWhenNodeOptionIsInvalid(String variable, String value, String expected) {

@@ -159,7 +159,8 @@ class RelayArgumentsTest {
         ``                                   | missing --targets: specify a running member as NAME=URL, or
         --targets=a=http://a:1 --follow-members=false | --follow-members=false requires --initial-cluster
         --targets=a=http://a:1 --member-ids=a=1 | --member-ids requires --initial-cluster
-        --local=b --listen-uplink=http://a:1 --targets=a=http://a:2 | --targets "a": only the local member b may be listed
+        --local=b --listen-uplink=http://a:1 --targets=a=http://a:2 \
+            | --targets "a": only the local member b may be listed
         $LAB                                 | missing --targets entry for member a: add a=URL
         $LAB --targets=a=http://127.0.0.1:0  | port 0 is not allowed
         $ALONE --targets=q=http://a:1        | --targets "q": unknown member; --initial-cluster lists a, b, c
@@ -175,16 +176,20 @@ class RelayArgumentsTest {
         $ALONE --member-ids=c=1234abcd       | --member-ids requires --cluster-id
         $ALONE --cluster-id=1 --member-ids=b=2d1b1a9e7e94b7cb | --member-ids "b=2d1b1a9e7e94b7cb": duplicate member ID
         $ALONE --forward-paths=nothing       | --forward-paths "nothing": expected
-        $LAB --target-port-offset=0          | --target-port-offset "0": offset must be a nonzero integer between -65534 and 65534
+        $LAB --target-port-offset=0 \
+            | --target-port-offset "0": offset must be a nonzero integer between -65534 and 65534
         $LAB --target-port-offset=ten        | --target-port-offset "ten": offset must be a nonzero integer
         $LAB --target-port-offset=54154      | target port for [http://127.0.0.1:11382] is outside the range 1 to 65535
-        $LAB --target-port-offset=2          | --target-port-offset "http://127.0.0.1:11382": points back to this process
+        $LAB --target-port-offset=2 \
+            | --target-port-offset "http://127.0.0.1:11382": points back to this process
         $ALONE --listen-node=http://127.0.0.1:11380 | address is already used by --listen-node
         $ALONE --targets=a=https://a:1       | --targets "https://a:1": https requires --peer-trusted-ca-file
         $LAB $BESIDE $MUTUAL                 | --initial-cluster "http://127.0.0.1:11380": scheme must be https when
         --initial-cluster=a=https://127.0.0.1:1 --targets=a=https://a:2 | https requires --peer-cert-file
-        --initial-cluster=a=https://127.0.0.1:1 --targets=a=http://a:2 $CERT | --targets "http://a:2": scheme must be https
-        --local=b --listen-uplink=http://0.0.0.0:2480 --targets=b=http://127.0.0.9:2480 | on http://0.0.0.0:2480 (--listen-uplink)
+        --initial-cluster=a=https://127.0.0.1:1 --targets=a=http://a:2 $CERT \
+            | --targets "http://a:2": scheme must be https
+        --local=b --listen-uplink=http://0.0.0.0:2480 --targets=b=http://127.0.0.9:2480 \
+            | on http://0.0.0.0:2480 (--listen-uplink)
         """)
     void shouldReportNameAndCauseOfInvalidOption(String options, String expected) {
         assertThat(new Parser().error(expand(options))).contains(expected).hasLineCount(1);

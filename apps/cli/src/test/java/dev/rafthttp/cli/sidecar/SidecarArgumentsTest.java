@@ -164,59 +164,77 @@ class SidecarArgumentsTest {
         ``                                      | missing member identity: specify --name and --initial-cluster, or
         --name=b                                | missing --initial-cluster
         --name=z --initial-cluster=a=http://a:1 | --name "z": unknown member; --initial-cluster lists a
-        --initial-cluster=a=http://a:1,b=b:2    | in "b=b:2", expected http(s)://HOST:PORT; the scheme must be http or https
+        --initial-cluster=a=http://a:1,b=b:2 \
+            | in "b=b:2", expected http(s)://HOST:PORT; the scheme must be http or https
         --initial-cluster=a=http://a:1,b        | in "b", expected NAME=URL
         --name=a --initial-cluster=a=http://a:1,b=http://a:1 | --initial-cluster "b=http://a:1": duplicate URL
         $LAB --member-id=1                      | --name cannot be combined with --member-id, --cluster-id or --peer
         --member-id=1 --peer=1=http://a:1       | missing --cluster-id
         --peer=2                                | --peer "2": expected ID=URL
         --member-id=x                           | --member-id "x": expected 1 to 16 hexadecimal digits
-        --member-id=0 | --member-id "0": expected 1 to 16 hexadecimal digits, such as 8e9e05c52164694d; a member ID cannot be 0
-        --peer=a=http://127.0.0.1               | --peer "a=http://127.0.0.1": expected http(s)://HOST:PORT; missing port
+        --member-id=0 \
+            | --member-id "0": expected 1 to 16 hexadecimal digits, such as 8e9e05c52164694d; a member ID cannot be 0
+        --peer=a=http://127.0.0.1 \
+            | --peer "a=http://127.0.0.1": expected http(s)://HOST:PORT; missing port
         --member-id=a --cluster-id=1 --peer=z=http://a:1 | --peer "z": expected 1 to 16 hexadecimal digits
-        --member-id=3 --cluster-id=1 --peer=1=http://a:1 --peer=2=http://a:2 | --member-id "3": does not match any of the --peer IDs [1, 2]
+        --member-id=3 --cluster-id=1 --peer=1=http://a:1 --peer=2=http://a:2 \
+            | --member-id "3": does not match any of the --peer IDs [1, 2]
         --member-id=b --cluster-id=1 --peer=0B=http://a:1 --peer=b=http://a:2 | --peer "b": duplicate of ID 0B
         $LAB --peer-dialect=pull                | --peer-dialect "pull": expected one of
         $LAB --server-version=3.6               | --server-version "3.6": expected MAJOR.MINOR.PATCH
-        $LAB --server-version=2.3.0             | --server-version: the server version is 2.3.0, but must be at least 3.0.0
+        $LAB --server-version=2.3.0 \
+            | --server-version: the server version is 2.3.0, but must be at least 3.0.0
         $LAB --listen-peer-urls=http://127.0.0.1:2381 | address is already used by --listen-node
         $LAB --listen-node=http://192.0.2.1:2381 | a non-loopback address requires --node-token-file
         $LAB --listen-node=unix:$DIR/absent/n   | the socket directory must exist
         $LAB --listen-node=https://127.0.0.1:1  | an https --listen-node requires --node-cert-file
         $LAB --node-cert-file=a --node-key-file=b | --node-cert-file requires an https --listen-node
-        $LAB --node-cert-file=a --node-key-file=b --listen-node=https://127.0.0.1:1 | --node-cert-file: certificate file a does not exist
+        $LAB --node-cert-file=a --node-key-file=b --listen-node=https://127.0.0.1:1 \
+            | --node-cert-file: certificate file a does not exist
         $LAB --node-token-file=$DIR/absent      | --node-token-file "$DIR/absent": no such file
         $LAB --peer-unreachable-timeout=soon    | --peer-unreachable-timeout "soon": expected a duration such as
-        $LAB --peer-unreachable-timeout=1ms     | --peer-unreachable-timeout: the unreachable timeout is 0.001s, but must be between 0.1s and
-        $LAB --shutdown-grace=0                 | --shutdown-grace: the close timeout is 0s, but must be between 0.001s and
+        $LAB --peer-unreachable-timeout=1ms \
+            | --peer-unreachable-timeout: the unreachable timeout is 0.001s, but must be between 0.1s and
+        $LAB --shutdown-grace=0 \
+            | --shutdown-grace: the close timeout is 0s, but must be between 0.001s and
         $LAB --max-message-bytes=1MB            | --max-message-bytes "1MB": expected an integer with an optional unit
-        $LAB --max-message-bytes=1TiB           | --max-message-bytes: message size limit of 1099511627776 bytes exceeds the
+        $LAB --max-message-bytes=1TiB \
+            | --max-message-bytes: message size limit of 1099511627776 bytes exceeds the
         $LAB --max-message-bytes=999999999999GiB   | --max-message-bytes "999999999999GiB": size exceeds the maximum
         $LAB --snapshot-rate=31KiB              | --snapshot-rate: snapshot rate must be 0 (unlimited) or at least 32768
         $LAB --peer-proxy-url=https://proxy:1   | --peer-proxy-url: forward proxy "https://proxy:1" is not of the form
         $LAB --peer-checksums=on --peer-dialect=etcd | --peer-checksums on cannot be combined with --peer-dialect etcd
         $LAB --peer-client-cert-auth=yes        | --peer-client-cert-auth
         $LAB --peer-cert-file=a.pem             | --peer-cert-file requires --peer-key-file
-        $LAB_TLS                                | --initial-cluster "https://127.0.0.1:11380": https requires --peer-cert-file
-        $LAB $CERT                              | --initial-cluster "http://127.0.0.1:11380": scheme must be https when --peer-cert-file
-        $LAB_TLS $MUTUAL --listen-peer-urls=http://127.0.0.1:1 | scheme must be https when --peer-client-cert-auth is set
-        $LAB_TLS $CERT --listen-peer-urls=https://127.0.0.1:1,http://127.0.0.1:2 | "http://127.0.0.1:2": scheme must be https
+        $LAB_TLS \
+            | --initial-cluster "https://127.0.0.1:11380": https requires --peer-cert-file
+        $LAB $CERT \
+            | --initial-cluster "http://127.0.0.1:11380": scheme must be https when --peer-cert-file
+        $LAB_TLS $MUTUAL --listen-peer-urls=http://127.0.0.1:1 \
+            | scheme must be https when --peer-client-cert-auth is set
+        $LAB_TLS $CERT --listen-peer-urls=https://127.0.0.1:1,http://127.0.0.1:2 \
+            | "http://127.0.0.1:2": scheme must be https
         $LAB_TLS --peer-client-cert-auth        | --peer-client-cert-auth requires --peer-cert-file
         $LAB_TLS $CERT --peer-client-cert-auth  | --peer-client-cert-auth requires --peer-trusted-ca-file
         $LAB_TLS $CERT --peer-cert-allowed-cn=a | --peer-cert-allowed-cn requires --peer-client-cert-auth
         $LAB_TLS $CERT --peer-client-cert-file=a | --peer-client-cert-file requires --peer-client-key-file
         $LAB_TLS $CERT --peer-client-key-file=a | --peer-client-key-file requires --peer-client-cert-file
-        $LAB_TLS $CERT --peer-client-cert-file=a --peer-client-key-file=b | --peer-client-cert-file: client certificate file a does not exist
+        $LAB_TLS $CERT --peer-client-cert-file=a --peer-client-key-file=b \
+            | --peer-client-cert-file: client certificate file a does not exist
         $LAB_TLS $CERT --peer-crl-file=a        | --peer-crl-file requires --peer-client-cert-auth
         $LAB_TLS $CERT --peer-cert-member-name={id} | --peer-cert-member-name requires --peer-client-cert-auth
-        $LAB_TLS $MUTUAL --peer-cert-allowed-cn=a,,b | --peer-cert-allowed-cn: allowed CNs and host names must not be empty
+        $LAB_TLS $MUTUAL --peer-cert-allowed-cn=a,,b \
+            | --peer-cert-allowed-cn: allowed CNs and host names must not be empty
         $LAB_TLS $MUTUAL --peer-cert-allowed-cn=, | --peer-cert-allowed-cn
-        $LAB_TLS $MUTUAL --peer-cert-allowed-cn=a --peer-cert-allowed-hostname=b | cannot be combined with --peer-cert-allowed-cn
-        $LAB_TLS $MUTUAL --peer-cert-member-name=CN=etcd | --peer-cert-member-name: the name "CN=etcd" would match every member
+        $LAB_TLS $MUTUAL --peer-cert-allowed-cn=a --peer-cert-allowed-hostname=b \
+            | cannot be combined with --peer-cert-allowed-cn
+        $LAB_TLS $MUTUAL --peer-cert-member-name=CN=etcd \
+            | --peer-cert-member-name: the name "CN=etcd" would match every member
         $LAB_TLS $MUTUAL --peer-cert-member-name={name},any | --peer-cert-member-name: the name "any"
         $LAB_TLS $MUTUAL --peer-tls-min-version=TLSv1.3 | --peer-tls-min-version "TLSv1.3": expected TLS1.2 or TLS1.3
         $LAB_TLS $MUTUAL --peer-crl-file=$DIR/absent | --peer-crl-file: CRL file $DIR/absent does not exist
-        $LAB_TLS $CERT --peer-trusted-ca-file=$DIR/absent | --peer-trusted-ca-file: trusted CA file $DIR/absent does not exist
+        $LAB_TLS $CERT --peer-trusted-ca-file=$DIR/absent \
+            | --peer-trusted-ca-file: trusted CA file $DIR/absent does not exist
         """)
     void shouldReportNameAndCauseOfInvalidOption(String options, String expected) {
         assertThat(error(options)).contains(expand(expected)).hasLineCount(1);

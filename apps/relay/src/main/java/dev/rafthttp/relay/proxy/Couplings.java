@@ -211,8 +211,9 @@ final class Couplings {
     }
 
     /**
-     * Starts a new incarnation of a member's proxy when the member goes down, so that posts and snapshots that are still
-     * arriving do not reach its next process. WIRE: etcd states no incarnation, so an outage is the only evidence.
+     * Starts a new incarnation of a member's proxy when the member goes down, so that posts and snapshots that are
+     * still arriving do not reach its next process. WIRE: etcd states no incarnation, so an outage is the only
+     * evidence.
      */
     private void onNoResponse(MemberId member) {
         if (running.contains(member) && !isAttachedFrom(member) && running.remove(member)) {

@@ -19,8 +19,8 @@ import java.util.stream.Stream;
  * Keeps the leader connected while the node catches up.
  *
  * <p>A node that replays the log states each past membership in turn, which may omit the leader or list it at a former
- * address. Following that would cut the node off from the entry that corrects it. A leader therefore also keeps the URLs
- * at which it was accepted, until the node has the entries that were committed when it stated the change.
+ * address. Following that would cut the node off from the entry that corrects it. A leader therefore also keeps the
+ * URLs at which it was accepted, until the node has the entries that were committed when it stated the change.
  *
  * <p>{@link #received} and {@link #sent} are lock-free. The other methods require the lock of {@link Peers}.
  */
@@ -85,8 +85,8 @@ final class CatchUp {
     /**
      * Returns the stated peers with the retained URLs.
      *
-     * @param current the transport's peers. A leader that is not stated remains one only while it is active, because the
-     *     cluster may have been recovered without it
+     * @param current the transport's peers. A leader that is not stated remains one only while it is active, because
+     *     the cluster may have been recovered without it
      */
     Map<MemberId, NodePeer> amend(Map<MemberId, NodePeer> stated, Set<MemberId> removed, Set<MemberId> current) {
         Map<MemberId, NodePeer> peers = new HashMap<>(stated);

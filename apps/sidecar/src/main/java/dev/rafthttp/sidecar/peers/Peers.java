@@ -38,7 +38,8 @@ import java.util.stream.Stream;
  */
 public final class Peers {
     /**
-     * How often to call {@link #review}. The delay also gives a node time to apply the entries that it has acknowledged.
+     * How often to call {@link #review}. The delay also gives a node time to apply the entries that it has
+     * acknowledged.
      */
     public static final Duration REVIEW_INTERVAL = Duration.ofSeconds(1);
 

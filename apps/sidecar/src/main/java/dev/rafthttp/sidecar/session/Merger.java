@@ -12,8 +12,8 @@ import java.util.function.LongToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges a node's consecutive MsgApp messages to one member and group, and likewise its MsgAppResp messages. For Raft, a
- * merged message has the effect of its parts, or of some of them if the others had been lost. See ADR 20.
+ * Merges a node's consecutive MsgApp messages to one member and group, and likewise its MsgAppResp messages. For Raft,
+ * a merged message has the effect of its parts, or of some of them if the others had been lost. See ADR 20.
  *
  * <p>At most one message per member and group is pending. Any other message to them passes it on first, so their order
  * never changes. Not thread-safe.
@@ -71,8 +71,8 @@ final class Merger {
     }
 
     /**
-     * Returns whether two messages with entries were merged since the last call. That requires several proposals in flight,
-     * or a follower that is catching up.
+     * Returns whether two messages with entries were merged since the last call. That requires several proposals in
+     * flight, or a follower that is catching up.
      */
     boolean getAndClearMergedEntries() {
         boolean result = hasMergedEntries;

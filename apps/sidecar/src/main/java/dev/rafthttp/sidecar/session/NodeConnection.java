@@ -84,7 +84,9 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
         /** Called when those bytes have been decoded. */
         default void afterDecode() {}
 
-        /** Returns whether to wait briefly before the next read, so that it gets more frames. Called when none is left. */
+        /**
+         * Returns whether to wait briefly before the next read, so that it gets more frames. Called when none is left.
+         */
         default boolean shouldPause() {
             return false;
         }
@@ -94,7 +96,9 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
             return null;
         }
 
-        /** Called when the connection starts to end. May be called more than once, and concurrently with other methods. */
+        /**
+         * Called when the connection starts to end. May be called more than once, and concurrently with other methods.
+         */
         void onEnd(String reason);
 
         @Override

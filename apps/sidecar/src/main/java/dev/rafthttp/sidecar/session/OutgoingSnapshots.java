@@ -137,8 +137,8 @@ public final class OutgoingSnapshots {
     }
 
     /**
-     * Handles the transport's report about a snapshot. It completes a transfer that was sent as one message, which has no
-     * stage of its own.
+     * Handles the transport's report about a snapshot. It completes a transfer that was sent as one message, which has
+     * no stage of its own.
      *
      * @param error the cause of the failure, or the empty string
      */

@@ -15,7 +15,9 @@ import org.jspecify.annotations.Nullable;
 public final class PeerLimits implements TransportListener {
     private final Map<Long, Limit> limits = new ConcurrentHashMap<>();
 
-    /** Returns a member's limit in bytes: 0 until a stream has opened, and {@link Integer#MAX_VALUE} if it states none. */
+    /**
+     * Returns a member's limit in bytes: 0 until a stream has opened, and {@link Integer#MAX_VALUE} if it states none.
+     */
     int of(long member) {
         Limit limit = limits.get(member);
         return limit == null ? 0 : limit.bytes;

@@ -34,9 +34,9 @@ import org.jspecify.annotations.Nullable;
  * messages, reports, offered snapshots and transfers. Thread-safe.
  *
  * <p>A session expires when nothing has been read from it for {@link #TIMEOUT}. The node pings every second, so either
- * the node is dead or this process was suspended. In the second case the sockets may hold stale messages, and Raft would
- * commit a stale proposal after newer writes. Any thread may be the first to resume, so each checks for expiry before it
- * forwards a message.
+ * the node is dead or this process was suspended. In the second case the sockets may hold stale messages, and Raft
+ * would commit a stale proposal after newer writes. Any thread may be the first to resume, so each checks for expiry
+ * before it forwards a message.
  */
 final class Session implements NodeConnection.Exchange {
     /** Slightly shorter than the 5 s after which peers close a silent stream. */

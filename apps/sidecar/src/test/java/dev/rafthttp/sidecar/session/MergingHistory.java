@@ -21,8 +21,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * One seeded history of two Raft clusters in lockstep. The subject's messages pass through a {@link Merger}. The control
- * gets the original messages instead, some of which are lost. After every step both must be in the same state.
+ * One seeded history of two Raft clusters in lockstep. The subject's messages pass through a {@link Merger}. The
+ * control gets the original messages instead, some of which are lost. After every step both must be in the same state.
  */
 final class MergingHistory {
     private static final int STEPS_PER_PHASE = 300;

@@ -23,7 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <ul>
  *   <li>Within a term, a leader has one log term for each index.
- *   <li>A rejection's hint also distinguishes it from a success, and replacing it with another rejection is only a loss.
+ *   <li>A rejection's hint also distinguishes it from a success, and replacing it with another rejection is only a
+ *       loss.
  *   <li>A follower's commit index falls only when it restarts, which begins another session.
  *   <li>These libraries set no context, and vary no other field, in a MsgApp or a successful MsgAppResp.
  *   <li>The size limits protect the transport, not Raft.

@@ -15,9 +15,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Three nodes of a real Raft library, in one of the programs in {@code src/test/raft-nodes}. Each line of input is a node
- * ID, a command and an argument: {@code start MAX-MESSAGE-BYTES}, {@code campaign}, {@code tick}, {@code propose TEXT},
- * {@code step HEX}, {@code unreachable ID} or {@code compact}. The program responds with one line, a {@link Report}.
+ * Three nodes of a real Raft library, in one of the programs in {@code src/test/raft-nodes}. Each line of input is a
+ * node ID, a command and an argument: {@code start MAX-MESSAGE-BYTES}, {@code campaign}, {@code tick}, {@code propose
+ * TEXT}, {@code step HEX}, {@code unreachable ID} or {@code compact}. The program responds with one line, a {@link
+ * Report}.
  */
 final class RaftNodes implements AutoCloseable {
     private final ChildProcess process;

@@ -44,7 +44,8 @@ final class SqliteFile implements AutoCloseable {
     private static final List<String> TABLES = List.of(
             "CREATE TABLE IF NOT EXISTS state (name TEXT PRIMARY KEY, value BLOB NOT NULL)",
             "CREATE TABLE IF NOT EXISTS entry (log_index INTEGER PRIMARY KEY, value BLOB NOT NULL)",
-            "CREATE TABLE IF NOT EXISTS chunk (snapshot_index INTEGER, chunk_index INTEGER, chunk_count INTEGER NOT NULL,"
+            "CREATE TABLE IF NOT EXISTS chunk (snapshot_index INTEGER, chunk_index INTEGER, chunk_count INTEGER"
+                    + " NOT NULL,"
                     + " value BLOB NOT NULL, PRIMARY KEY (snapshot_index, chunk_index))");
 
     /** Selects the index of the newest complete snapshot, or NULL if there is none. */

@@ -19,7 +19,9 @@ public final class Terminal {
         return UNPRINTABLE.matcher(text).replaceAll(" ");
     }
 
-    /** Replaces each unprintable character with its Unicode escape sequence, so that different texts remain distinct. */
+    /**
+     * Replaces each unprintable character with its Unicode escape sequence, so that different texts remain distinct.
+     */
     public static String escaped(String text) {
         return UNPRINTABLE
                 .matcher(text)

@@ -24,8 +24,8 @@ import java.util.function.LongSupplier;
 /**
  * Infers Raft state from messages and link events (docs/adr/0013). The observer is passive and never affects delivery.
  *
- * <p>Thread-safe. Time-dependent state is computed on demand, without a background thread. {@link #observe} locks one group
- * and does not allocate for heartbeats or appends. The lock order is table, group, then one of links, timeline or
+ * <p>Thread-safe. Time-dependent state is computed on demand, without a background thread. {@link #observe} locks one
+ * group and does not allocate for heartbeats or appends. The lock order is table, group, then one of links, timeline or
  * election.
  */
 public final class RaftObserver {

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The message queue for one tap reader. Messages are charged to the memory budget until they are encoded, and those
- * that do not fit are counted and dropped. Any thread may add messages; the thread that writes the response drains them.
+ * that do not fit are counted and dropped. Any thread may add messages; the thread that writes the response drains
+ * them.
  */
 final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
     /**

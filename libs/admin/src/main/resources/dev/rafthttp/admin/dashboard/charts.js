@@ -29,7 +29,14 @@ function color(name) {
 }
 
 function swatch(style) {
-  const line = shape("line", { x1: 0, y1: 5, x2: 18, y2: 5, class: "swatch", "stroke-dasharray": style.dash.join(" ") });
+  const line = shape("line", {
+    x1: 0,
+    y1: 5,
+    x2: 18,
+    y2: 5,
+    class: "swatch",
+    "stroke-dasharray": style.dash.join(" "),
+  });
   line.style.stroke = `var(--${style.color})`;
   return shape("svg", { width: 18, height: 10, "aria-hidden": "true" }, line);
 }
@@ -60,7 +67,9 @@ export class Chart {
    */
   show(title, times, lines, range) {
     write(this.#title.firstChild, title);
-    const sorted = [...lines].sort((a, b) => (b.values.at(-1) ?? 0) - (a.values.at(-1) ?? 0) || (a.name < b.name ? -1 : 1));
+    const sorted = [...lines].sort(
+      (a, b) => (b.values.at(-1) ?? 0) - (a.values.at(-1) ?? 0) || (a.name < b.name ? -1 : 1),
+    );
     const width = Math.floor(this.#canvas.clientWidth);
     const wanted = [width, color("ink"), range, ...lines.map((each) => each.name).sort()].join();
     const drawn = [...lines].sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -106,14 +115,29 @@ export class Chart {
         y: { range: (_, min, max) => [0, Math.max(1, max * 1.08)] },
       },
       axes: [
-        { ...axis, size: 22, space: 70, incrs: [60, 120, 300], values: (_, all) => all.map((each) => new Date(each * 1000).toLocaleTimeString("en-GB", { hour: "2-digit", minute: "2-digit" })) },
+        {
+          ...axis,
+          size: 22,
+          space: 70,
+          incrs: [60, 120, 300],
+          values: (_, all) =>
+            all.map((each) =>
+              new Date(each * 1000).toLocaleTimeString("en-GB", { hour: "2-digit", minute: "2-digit" }),
+            ),
+        },
         { ...axis, size: 48, space: 34, values: (_, all) => all.map((each) => each.toLocaleString("en")) },
       ],
       series: [
         {},
         ...lines.map((each) => {
           const style = styleOf(each);
-          return { stroke: color(style.color), width: 1.5, dash: style.dash, points: { show: false }, spanGaps: each.spans ?? false };
+          return {
+            stroke: color(style.color),
+            width: 1.5,
+            dash: style.dash,
+            points: { show: false },
+            spanGaps: each.spans ?? false,
+          };
         }),
       ],
     };

@@ -39,9 +39,11 @@ function healthy({ members, self, raft, nameOf }) {
     return ["", "No peers"];
   }
   const name = self ? "peers" : "members";
-  const all = `${others === 1 ? "The peer is" : others === 2 ? `Both ${name} are` : `All ${others} ${name} are`} connected`;
+  const subject = others === 1 ? "The peer is" : others === 2 ? `Both ${name} are` : `All ${others} ${name} are`;
+  const all = `${subject} connected`;
   const led = raft.groups?.states.led;
-  const leaders = led > 1 ? `${count(led)} groups have a leader` : raft.leader && `${nameOf(raft.leader)} is the leader`;
+  const leaders =
+    led > 1 ? `${count(led)} groups have a leader` : raft.leader && `${nameOf(raft.leader)} is the leader`;
   return ["good", leaders ? `${leaders}, and ${all.toLowerCase()}` : all];
 }
 
@@ -55,7 +57,13 @@ function showVerdict() {
   mark($("headline"), "aria-live", announcement === lastAnnouncement ? "off" : "polite");
   lastAnnouncement = announcement;
   document.title = `${state === "bad" ? "● " : ""}${words} – rafthttp`;
-  children($("problems"), others, (each) => each.message, () => element("li"), (item, each) => write(item, each.message));
+  children(
+    $("problems"),
+    others,
+    (each) => each.message,
+    () => element("li"),
+    (item, each) => write(item, each.message),
+  );
   const total = (kind) => cluster.links.reduce((all, each) => all + (history.rates(kind, each).at(-1) ?? 0), 0);
   const waiting = cluster.links.reduce((all, each) => all + each.waiting, 0);
   const dropped = cluster.links.reduce((all, each) => all + each.droppedSum, 0);
@@ -90,16 +98,21 @@ function laneState([name, lane]) {
 
 function laneColumns(link) {
   const number = (title, of) => ({ title, show: text(([name, lane]) => of(lane, name)), isNumber: true });
-  const roundTrip = (lane) => (lane.roundTripP99Nanos > 0 ? `${duration(lane.roundTripP50Nanos)}, p99 ${duration(lane.roundTripP99Nanos)}` : "–");
+  const roundTrip = (lane) =>
+    lane.roundTripP99Nanos > 0 ? `${duration(lane.roundTripP50Nanos)}, p99 ${duration(lane.roundTripP99Nanos)}` : "–";
   const compression = ({ encoding }) =>
-    encoding.bytesBefore > 0 ? `${bytes(encoding.bytesBefore)} → ${bytes(encoding.bytesAfter)}, ${saved(encoding)}` : "–";
+    encoding.bytesBefore > 0
+      ? `${bytes(encoding.bytesBefore)} → ${bytes(encoding.bytesAfter)}, ${saved(encoding)}`
+      : "–";
   return [
     { title: "Lane", show: text(([name]) => name) },
     { title: "State", show: stated(laneState) },
     number("Sent", (lane) => count(lane.sent)),
     // Streams in etcd's dialect have no acknowledgments. POST requests are acknowledged by their responses, but a relay
     // does not count those.
-    number("Acknowledged", (lane, name) => (lane.delivered !== null && (link.dialect === "push" || name === "pipeline") ? count(lane.delivered) : "–")),
+    number("Acknowledged", (lane, name) =>
+      lane.delivered !== null && (link.dialect === "push" || name === "pipeline") ? count(lane.delivered) : "–",
+    ),
     number("Queued", (lane) => count(lane.queuedMessages)),
     number("Round trip", roundTrip),
     { ...number("Compression", compression), isHidden: link.bytesBefore === 0 },
@@ -134,9 +147,23 @@ $("raft-charts").append(raftCharts.commits.element, raftCharts.lag.element);
 function showRaftCharts() {
   $("log").hidden = cluster.raft.commit === undefined;
   if (!$("log").hidden) {
-    raftCharts.commits.show("Committed", history.times, [{ name: "", values: history.commitRates(), color: "blue" }], WINDOW_SECONDS);
-    const lags = cluster.members.map(({ id, name }, i) => ({ name, values: history.lags(id), color: PALETTE[i % PALETTE.length] }));
-    raftCharts.lag.show("Lag", history.times, lags.filter(({ values }) => values.some((each) => each !== null)), WINDOW_SECONDS);
+    raftCharts.commits.show(
+      "Committed",
+      history.times,
+      [{ name: "", values: history.commitRates(), color: "blue" }],
+      WINDOW_SECONDS,
+    );
+    const lags = cluster.members.map(({ id, name }, i) => ({
+      name,
+      values: history.lags(id),
+      color: PALETTE[i % PALETTE.length],
+    }));
+    raftCharts.lag.show(
+      "Lag",
+      history.times,
+      lags.filter(({ values }) => values.some((each) => each !== null)),
+      WINDOW_SECONDS,
+    );
   }
 }
 
@@ -168,15 +195,30 @@ function showLink() {
     facts.push(`${plural(link.mismatches, "1 checksum mismatch", "# checksum mismatches")} from ${to}`);
   }
   write($("link-facts"), facts.join(" · "));
-  showTable($("lanes"), laneColumns(link), LANES.map((lane) => [lane, link.lanes[lane]]), ([name]) => name);
+  showTable(
+    $("lanes"),
+    laneColumns(link),
+    LANES.map((lane) => [lane, link.lanes[lane]]),
+    ([name]) => name,
+  );
 
   const byType = (kind) => history.ratesByType(kind, link).map(({ type, rates }) => ({ name: type, values: rates }));
-  charts.sent.show(cluster.form === "relay" ? "Forwarded" : `Sent to ${to}`, history.times, byType("sent"), WINDOW_SECONDS);
+  charts.sent.show(
+    cluster.form === "relay" ? "Forwarded" : `Sent to ${to}`,
+    history.times,
+    byType("sent"),
+    WINDOW_SECONDS,
+  );
   charts.received.element.hidden = !cluster.self;
   if (cluster.self) {
     charts.received.show(`Received from ${to}`, history.times, byType("received"), WINDOW_SECONDS);
   }
-  charts.waiting.show("Queued", history.times, [{ name: "all lanes", values: history.values("waiting", link) }], WINDOW_SECONDS);
+  charts.waiting.show(
+    "Queued",
+    history.times,
+    [{ name: "all lanes", values: history.values("waiting", link) }],
+    WINDOW_SECONDS,
+  );
   const trips = history.roundTrips(link);
   charts.trips.element.hidden = trips.every((each) => each === null);
   if (!charts.trips.element.hidden) {
@@ -195,7 +237,12 @@ function snapshotRows() {
       const isSent = each.direction === "to";
       const ends = isSent ? `${here} → ${peer}` : `${peer} → ${here}`;
       const id = [link.to, each.group, each.term, each.index].filter(Boolean).join("-");
-      return { ...each, id: isSent && id, key: `${link.key} ${i}`, way: cluster.self ? `${isSent ? "To" : "From"} ${peer}` : ends };
+      return {
+        ...each,
+        id: isSent && id,
+        key: `${link.key} ${i}`,
+        way: cluster.self ? `${isSent ? "To" : "From"} ${peer}` : ends,
+      };
     }),
   );
   inFlight.sort((a, b) => (a.state === "queued") - (b.state === "queued"));
@@ -207,23 +254,35 @@ function snapshotRows() {
 function showSnapshots() {
   const rows = snapshotRows();
   $("snapshots").hidden = rows.length === 0;
-  write($("snapshots-title"), rows.length > MAX_SNAPSHOT_ROWS ? `Snapshots: ${MAX_SNAPSHOT_ROWS} of ${rows.length}` : "Snapshots");
+  write(
+    $("snapshots-title"),
+    rows.length > MAX_SNAPSHOT_ROWS ? `Snapshots: ${MAX_SNAPSHOT_ROWS} of ${rows.length}` : "Snapshots",
+  );
   const make = () => element("li", {}, element("span"), element("progress"), element("b"), element("small"));
-  children($("snapshots").querySelector("ul"), rows.slice(0, MAX_SNAPSHOT_ROWS), (each) => each.key, make, (row, each) => {
-    const [name, bar, words, retries] = row.children;
-    const way = each.group ? `${each.way}, group ${each.group}` : each.way;
-    write(name, way);
-    mark(bar, "aria-label", `Snapshot: ${way}`);
-    if (each.state === "finished") {
-      bar.max = bar.value = 1;
-    } else if (each.totalBytes) {
-      bar.max = each.totalBytes;
-      bar.value = each.bytes;
-    }
-    mark(row, "data-state", { failed: "bad", finished: "good", resuming: "warn" }[each.state] ?? "");
-    write(words, cluster.plain(progress(each)));
-    write(retries, each.lastError ? `Retries: ${reasons(each.retries)}. Last error: ${cluster.plain(each.lastError)}` : "");
-  });
+  children(
+    $("snapshots").querySelector("ul"),
+    rows.slice(0, MAX_SNAPSHOT_ROWS),
+    (each) => each.key,
+    make,
+    (row, each) => {
+      const [name, bar, words, retries] = row.children;
+      const way = each.group ? `${each.way}, group ${each.group}` : each.way;
+      write(name, way);
+      mark(bar, "aria-label", `Snapshot: ${way}`);
+      if (each.state === "finished") {
+        bar.max = bar.value = 1;
+      } else if (each.totalBytes) {
+        bar.max = each.totalBytes;
+        bar.value = each.bytes;
+      }
+      mark(row, "data-state", { failed: "bad", finished: "good", resuming: "warn" }[each.state] ?? "");
+      write(words, cluster.plain(progress(each)));
+      write(
+        retries,
+        each.lastError ? `Retries: ${reasons(each.retries)}. Last error: ${cluster.plain(each.lastError)}` : "",
+      );
+    },
+  );
 }
 
 function show() {
@@ -261,7 +320,11 @@ async function refresh() {
     snapshots.clear();
   }
   cluster = clusterOf(status);
-  const self = { sidecar: `Sidecar for ${cluster.nameOf(cluster.self)}`, relay: "Relay", "test-cluster": "Test cluster" }[cluster.form];
+  const self = {
+    sidecar: `Sidecar for ${cluster.nameOf(cluster.self)}`,
+    relay: "Relay",
+    "test-cluster": "Test cluster",
+  }[cluster.form];
   write($("who"), `${self} · cluster ${status.cluster}`);
 }
 
@@ -316,20 +379,33 @@ async function watch() {
     await refresh();
     show();
     await Promise.race([
-      events(seen, end.signal, () => live("good", "Live"), (...event) => {
-        onEvent(...event);
-        statuses.now();
-      }).then(() => {
+      events(
+        seen,
+        end.signal,
+        () => live("good", "Live"),
+        (...event) => {
+          onEvent(...event);
+          statuses.now();
+        },
+      ).then(() => {
         throw new Error("event stream closed");
       }),
-      statuses.run(end.signal, () => STATUS_MILLIS, async () => {
-        await refresh();
-        show();
-      }),
+      statuses.run(
+        end.signal,
+        () => STATUS_MILLIS,
+        async () => {
+          await refresh();
+          show();
+        },
+      ),
       // Computing a rate requires two samples, so collect the first few samples at a shorter interval.
-      new Poller().run(end.signal, () => (history.times.length < 5 ? STATUS_MILLIS : SAMPLE_MILLIS), async () => {
-        history.add(await metrics());
-      }),
+      new Poller().run(
+        end.signal,
+        () => (history.times.length < 5 ? STATUS_MILLIS : SAMPLE_MILLIS),
+        async () => {
+          history.add(await metrics());
+        },
+      ),
     ]);
   } finally {
     end.abort();
@@ -340,7 +416,10 @@ function askForToken(why) {
   $("ask").hidden = false;
   $("main").hidden = true;
   live("waiting", "Waiting for the token");
-  write($("token-note"), `${why} Enter the token from --node-token-file. It is stored until you close this tab.`.trim());
+  write(
+    $("token-note"),
+    `${why} Enter the token from --node-token-file. It is stored until you close this tab.`.trim(),
+  );
   $("token").focus();
   return new Promise((given) => {
     $("ask").onsubmit = (event) => {

@@ -29,7 +29,12 @@ export function forgetEvents() {
 export function addEvent(kind, data, id) {
   // Skip "peer unreachable" rejections, which a relay emits for every stream request during an outage.
   if (!OUTAGE_EVENTS.has(kind) && !(kind === "request-refused" && data.reason === "peer unreachable")) {
-    recent.unshift({ key: (SUBJECTS[kind]?.(data) ?? [kind, id]).join(), kind, data, at: new Date(data.time ?? Date.now()) });
+    recent.unshift({
+      key: (SUBJECTS[kind]?.(data) ?? [kind, id]).join(),
+      kind,
+      data,
+      at: new Date(data.time ?? Date.now()),
+    });
     recent.length = Math.min(recent.length, MAX_EVENTS);
   }
 }
@@ -42,7 +47,8 @@ function isPartOf({ kind, data, at }, { member, started, ended }) {
 
 function outageLine({ member, from, started, ended, interruptions, reason }, name) {
   const lasted = span(((ended ? Date.parse(ended) : Date.now()) - Date.parse(started)) / 1000);
-  const others = `from ${list(from.map(name).sort())} for ${lasted}${interruptions > 1 ? ` (${count(interruptions)} disconnections)` : ""}`;
+  const repeats = interruptions > 1 ? ` (${count(interruptions)} disconnections)` : "";
+  const others = `from ${list(from.map(name).sort())} for ${lasted}${repeats}`;
   // Strip the peer ID, because the line already names the member.
   const why = reason ? `: ${reason.replace(/^peer \w+ cannot be reached at (\S+): (.*)/, "$2 ($1)")}` : "";
   return {
@@ -50,15 +56,24 @@ function outageLine({ member, from, started, ended, interruptions, reason }, nam
     at: new Date(started),
     isOpen: !ended,
     state: ended ? "good" : "bad",
-    words: ended ? `${name(member)} is reachable again. It was unreachable ${others}${why}` : `${name(member)} has been unreachable ${others}${why}`,
+    words: ended
+      ? `${name(member)} is reachable again. It was unreachable ${others}${why}`
+      : `${name(member)} has been unreachable ${others}${why}`,
   };
 }
 
 /** Returns whether an outage is a duplicate. When a link is cut, the members at both ends report an outage. */
 function isMirror(outage, all) {
   const isSingle = (each, from) => each.from.length === 1 && each.from[0] === from;
-  const isSimultaneous = (other) => Math.abs(Date.parse(other.started) - Date.parse(outage.started)) < MARGIN_MILLIS && !other.ended === !outage.ended;
-  return all.some((other) => other.member < outage.member && isSingle(outage, other.member) && isSingle(other, outage.member) && isSimultaneous(other));
+  const isSimultaneous = (other) =>
+    Math.abs(Date.parse(other.started) - Date.parse(outage.started)) < MARGIN_MILLIS && !other.ended === !outage.ended;
+  return all.some(
+    (other) =>
+      other.member < outage.member &&
+      isSingle(outage, other.member) &&
+      isSingle(other, outage.member) &&
+      isSimultaneous(other),
+  );
 }
 
 export function showEvents(parent, { raft: { outages }, nameOf, plain }) {
@@ -69,13 +84,23 @@ export function showEvents(parent, { raft: { outages }, nameOf, plain }) {
       newest.set(event.key, { ...event, state, words });
     }
   }
-  const lines = [...outages.filter((each) => !isMirror(each, outages)).map((each) => outageLine(each, nameOf)), ...newest.values()];
+  const lines = [
+    ...outages.filter((each) => !isMirror(each, outages)).map((each) => outageLine(each, nameOf)),
+    ...newest.values(),
+  ];
   lines.sort((a, b) => Boolean(b.isOpen) - Boolean(a.isOpen) || b.at - a.at);
-  const make = () => element("li", {}, element("time"), element("span", { class: "mark", "aria-hidden": "true" }), element("span"));
-  children(parent, lines, (line) => line.key, make, (row, line) => {
-    mark(row, "data-state", line.state);
-    mark(row.firstChild, "datetime", line.at.toISOString());
-    write(row.firstChild, time(line.at));
-    write(row.lastChild, plain(line.words));
-  });
+  const make = () =>
+    element("li", {}, element("time"), element("span", { class: "mark", "aria-hidden": "true" }), element("span"));
+  children(
+    parent,
+    lines,
+    (line) => line.key,
+    make,
+    (row, line) => {
+      mark(row, "data-state", line.state);
+      mark(row.firstChild, "datetime", line.at.toISOString());
+      write(row.firstChild, time(line.at));
+      write(row.lastChild, plain(line.words));
+    },
+  );
 }

@@ -16,7 +16,9 @@ function isMatrix({ self, members }) {
 function sparkline(values) {
   const most = Math.max(1, ...values.map((each) => each ?? 0));
   const step = 88 / Math.max(1, values.length - 1);
-  const points = values.map((each, i) => (each === null ? "" : `${(i * step).toFixed(1)},${(17 - (each / most) * 15).toFixed(1)}`));
+  const points = values.map((each, i) =>
+    each === null ? "" : `${(i * step).toFixed(1)},${(17 - (each / most) * 15).toFixed(1)}`,
+  );
   return points.filter(Boolean).join(" ");
 }
 
@@ -30,7 +32,11 @@ function listColumns({ self, links, nameOf }, history) {
   const rates = (kind) => (cell, link) => {
     if (!cell.firstChild) {
       cell.append(
-        shape("svg", { class: "spark", viewBox: "0 0 88 18", "aria-hidden": "true" }, shape("polyline", { points: "" })),
+        shape(
+          "svg",
+          { class: "spark", viewBox: "0 0 88 18", "aria-hidden": "true" },
+          shape("polyline", { points: "" }),
+        ),
         element("b"),
       );
     }
@@ -65,18 +71,31 @@ function matrixColumns({ members, links }, history) {
       return;
     }
     if (!cell.firstChild) {
-      cell.append(element("a", {}, element("span", { class: "mark", "aria-hidden": "true" }), element("b"), element("small")));
+      cell.append(
+        element("a", {}, element("span", { class: "mark", "aria-hidden": "true" }), element("b"), element("small")),
+      );
     }
     const anchor = cell.firstChild;
-    const word = link.state === "good" ? `${rate(history.rates("sent", link).at(-1))}/s` : link.state === "bad" ? "down" : "partial";
-    const counts = [link.waiting > 0 && `${count(link.waiting)} queued`, link.droppedSum > 0 && `${count(link.droppedSum)} dropped`].filter(Boolean);
+    const word =
+      link.state === "good"
+        ? `${rate(history.rates("sent", link).at(-1))}/s`
+        : link.state === "bad"
+          ? "down"
+          : "partial";
+    const counts = [
+      link.waiting > 0 && `${count(link.waiting)} queued`,
+      link.droppedSum > 0 && `${count(link.droppedSum)} dropped`,
+    ].filter(Boolean);
     mark(anchor, "href", `#${link.key}`);
     mark(anchor, "data-state", link.state);
     mark(anchor, "aria-label", `${from.name} → ${to.name}: ${[link.word, ...counts].join(", ")}`);
     write(anchor.children[1], word);
     write(anchor.children[2], counts.join(", "));
   };
-  return [{ title: "From → to", show: text((from) => from.name) }, ...members.map((to) => ({ title: to.name, show: cellTo(to) }))];
+  return [
+    { title: "From → to", show: text((from) => from.name) },
+    ...members.map((to) => ({ title: to.name, show: cellTo(to) })),
+  ];
 }
 
 /** @param chosen the link to highlight as selected */

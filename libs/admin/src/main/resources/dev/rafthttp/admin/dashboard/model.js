@@ -41,7 +41,15 @@ function withPosts(lanes, traffic) {
   const streams = STREAMS.map((name) => {
     const lane = lanes[name];
     const dropped = Object.entries(lane.dropped).map(([reason, most]) => [reason, take(rest.dropped, reason, most)]);
-    return [name, { ...lane, sent: take(rest, "sent", lane.sent), inDoubt: take(rest, "inDoubt", lane.inDoubt), dropped: Object.fromEntries(dropped) }];
+    return [
+      name,
+      {
+        ...lane,
+        sent: take(rest, "sent", lane.sent),
+        inDoubt: take(rest, "inDoubt", lane.inDoubt),
+        dropped: Object.fromEntries(dropped),
+      },
+    ];
   });
   return { ...Object.fromEntries(streams), pipeline: { ...lanes.pipeline, ...rest, delivered: null } };
 }
@@ -264,7 +272,9 @@ export class History {
   /** Returns the committed entries per second, or null where the commit index first appears or decreases. */
   commitRates() {
     const indexes = this.values("commit", { key: "" });
-    return this.#increases(indexes).map((each, i) => (indexes[i - 1] === null || indexes[i] < indexes[i - 1] ? null : each));
+    return this.#increases(indexes).map((each, i) =>
+      indexes[i - 1] === null || indexes[i] < indexes[i - 1] ? null : each,
+    );
   }
 
   /** Returns a member's lag in entries for each sample. */

@@ -18,10 +18,23 @@ function places(members, self) {
       return { x: WIDTH / 2 + radius * Math.cos(angle), y: middle + radius * Math.sin(angle) };
     });
   if (members.length <= 2) {
-    return { height: 120, all: [{ x: 60, y: 46 }, { x: WIDTH - 60, y: 46 }] };
+    return {
+      height: 120,
+      all: [
+        { x: 60, y: 46 },
+        { x: WIDTH - 60, y: 46 },
+      ],
+    };
   }
   if (members.length === 3) {
-    return { height: 290, all: [{ x: WIDTH / 2, y: 46 }, { x: 54, y: 240 }, { x: WIDTH - 54, y: 240 }] };
+    return {
+      height: 290,
+      all: [
+        { x: WIDTH / 2, y: 46 },
+        { x: 54, y: 240 },
+        { x: WIDTH - 54, y: 240 },
+      ],
+    };
   }
   if (self) {
     return { height: 330, all: [{ x: WIDTH / 2, y: 164 }, ...around(members.length - 1, 122, 164, -Math.PI / 2)] };
@@ -45,7 +58,10 @@ function directions(cluster, history) {
 function arrow(direction, from, to, hasNumber) {
   const length = Math.hypot(to.x - from.x, to.y - from.y);
   const along = { x: (to.x - from.x) / length, y: (to.y - from.y) / length };
-  const at = (forward, right) => ({ x: from.x + along.x * forward - along.y * right, y: from.y + along.y * forward + along.x * right });
+  const at = (forward, right) => ({
+    x: from.x + along.x * forward - along.y * right,
+    y: from.y + along.y * forward + along.x * right,
+  });
   const isUp = direction.state !== "bad";
   const width = isUp ? Math.min(6, 1 + 1.2 * Math.log10(1 + (direction.rate ?? 0))) : 1.5;
   const side = 6;
@@ -62,16 +78,30 @@ function arrow(direction, from, to, hasNumber) {
     parts.push(shape("text", { ...at(length * 0.56, side + 12), "text-anchor": anchor }, `${rate(direction.rate)}/s`));
   }
   const isIdle = direction.state === "good" && !(direction.rate > 0);
-  return shape("g", { class: isIdle ? "edge idle" : "edge", "data-state": direction.state, "data-key": `${direction.from}-${direction.to}` }, ...parts);
+  return shape(
+    "g",
+    {
+      class: isIdle ? "edge idle" : "edge",
+      "data-state": direction.state,
+      "data-key": `${direction.from}-${direction.to}`,
+    },
+    ...parts,
+  );
 }
 
 function node(member, { x, y }, isAbove, cluster) {
   const isLeader = member.id === cluster.raft.leader;
   const name = member.name.length > 14 ? `${member.name.slice(0, 13)}…` : member.name;
-  const roles = [isLeader && "leader", member.id === (cluster.self ?? cluster.local) && "local"].filter(Boolean).join(", ");
+  const roles = [isLeader && "leader", member.id === (cluster.self ?? cluster.local) && "local"]
+    .filter(Boolean)
+    .join(", ");
   return shape(
     "g",
-    { class: isLeader ? "member leader" : "member", "data-state": member.isReached ? "good" : "bad", "data-key": member.id },
+    {
+      class: isLeader ? "member leader" : "member",
+      "data-state": member.isReached ? "good" : "bad",
+      "data-key": member.id,
+    },
     ...(isLeader ? [shape("circle", { class: "halo", cx: x, cy: y, r: 16 })] : []),
     shape("circle", { cx: x, cy: y, r: 10 }),
     shape("text", { class: "name", x, y: isAbove ? y - 24 : y + 34 }, name, shape("tspan", {}, roles && ` · ${roles}`)),
@@ -83,10 +113,17 @@ export function draw(svg, cluster, history) {
   const { members, links, raft, nameOf } = cluster;
   const { height, all } = places(members, cluster.self);
   const at = new Map(members.map((member, i) => [member.id, all[i]]));
-  const arrows = directions(cluster, history).map((each) => arrow(each, at.get(each.from), at.get(each.to), members.length <= MAX_LABELED_MEMBERS));
-  const nodes = members.map((member, i) => node(member, all[i], members.length > 2 && all[i].y < height / 2 - 10, cluster));
+  const arrows = directions(cluster, history).map((each) =>
+    arrow(each, at.get(each.from), at.get(each.to), members.length <= MAX_LABELED_MEMBERS),
+  );
+  const nodes = members.map((member, i) =>
+    node(member, all[i], members.length > 2 && all[i].y < height / 2 - 10, cluster),
+  );
   const words = links.map((link) => `${nameOf(link.from)} to ${nameOf(link.to)}: ${link.word}`);
   svg.setAttribute("viewBox", `0 0 ${WIDTH} ${height}`);
-  svg.setAttribute("aria-label", [...(raft.leader ? [`${nameOf(raft.leader)} is the leader`] : []), ...words].join(". "));
+  svg.setAttribute(
+    "aria-label",
+    [...(raft.leader ? [`${nameOf(raft.leader)} is the leader`] : []), ...words].join(". "),
+  );
   svg.replaceChildren(...arrows, ...nodes);
 }

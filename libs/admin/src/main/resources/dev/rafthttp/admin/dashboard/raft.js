@@ -22,12 +22,27 @@ function showFacts({ raft, nameOf }) {
     showFact("leader", "", nameOf(raft.leader), won ? `since ${time(new Date(won.ended))}` : "");
   } else {
     const isLost = raft.state === "leaderless";
-    showFact("leader", isLost ? "bad" : "warn", isLost ? "none" : "silent", raft.lastLeader ? `was ${nameOf(raft.lastLeader)}` : "");
+    showFact(
+      "leader",
+      isLost ? "bad" : "warn",
+      isLost ? "none" : "silent",
+      raft.lastLeader ? `was ${nameOf(raft.lastLeader)}` : "",
+    );
   }
   showFact("term", "", known(raft.term, count), "");
-  showFact("commit", "", known(raft.commit, count), raft.commit ? perSecond(raft.commitsPerSecond, "entry", "entries") : "");
+  showFact(
+    "commit",
+    "",
+    known(raft.commit, count),
+    raft.commit ? perSecond(raft.commitsPerSecond, "entry", "entries") : "",
+  );
   const { connected, voters, needed, tolerates, assumed } = raft.quorum;
-  const spare = tolerates < 0 ? `needs ${needed}` : tolerates === 0 ? "cannot tolerate a failure" : plural(tolerates, "tolerates 1 failure", "tolerates # failures");
+  const spare =
+    tolerates < 0
+      ? `needs ${needed}`
+      : tolerates === 0
+        ? "cannot tolerate a failure"
+        : plural(tolerates, "tolerates 1 failure", "tolerates # failures");
   const state = tolerates < 0 ? "bad" : connected < voters ? "warn" : "";
   showFact("quorum", state, `${connected} of ${voters}`, assumed ? `${spare}, assuming no learners` : spare);
 }
@@ -51,7 +66,9 @@ function showFollowers({ raft, nameOf }) {
     { title: "Lag (entries)", show: text((each) => known(each.lagEntries, count)), isNumber: true },
     { title: "Lag (time)", show: text((each) => known(each.lagSeconds, span)), isNumber: true },
   ];
-  const rows = [...raft.followers].sort((a, b) => nameOf(a.member).localeCompare(nameOf(b.member), "en", { numeric: true }));
+  const rows = [...raft.followers].sort((a, b) =>
+    nameOf(a.member).localeCompare(nameOf(b.member), "en", { numeric: true }),
+  );
   showTable($("followers").querySelector("table"), columns, rows, (each) => each.member);
 }
 
@@ -92,12 +109,18 @@ function showElections({ raft, nameOf }) {
       element("span", { class: "mark", "aria-hidden": "true" }),
       element("div", {}, element("b"), element("small")),
     );
-  children($("elections").querySelector("ol"), raft.elections, (each) => `${each.group} ${each.started}`, make, (row, each) => {
-    const [state, words] = outcome(each, nameOf);
-    mark(row, "data-state", state);
-    write(row.querySelector("b"), raft.groups ? `Group ${each.group}: ${words}` : words);
-    write(row.querySelector("small"), cause(each, nameOf));
-  });
+  children(
+    $("elections").querySelector("ol"),
+    raft.elections,
+    (each) => `${each.group} ${each.started}`,
+    make,
+    (row, each) => {
+      const [state, words] = outcome(each, nameOf);
+      mark(row, "data-state", state);
+      write(row.querySelector("b"), raft.groups ? `Group ${each.group}: ${words}` : words);
+      write(row.querySelector("small"), cause(each, nameOf));
+    },
+  );
 }
 
 function showList(id, columns, rows, keyOf) {
@@ -112,7 +135,10 @@ function showGroups({ raft: { groups }, members, nameOf }) {
   }
   const { led, quiet, leaderless } = groups.states;
   const parts = [`${count(led)} with a leader`, `${count(leaderless)} without`, quiet > 0 && `${count(quiet)} quiet`];
-  parts.push(groups.untrackedMessages > 0 && `${plural(groups.untrackedMessages, "1 message", "# messages")} from untracked groups`);
+  parts.push(
+    groups.untrackedMessages > 0 &&
+      `${plural(groups.untrackedMessages, "1 message", "# messages")} from untracked groups`,
+  );
   write($("groups-title"), plural(led + quiet + leaderless, "1 group", "# groups"));
   write($("groups-facts"), parts.filter(Boolean).join(" · "));
   const share = (cell, { id, name }) => {
@@ -126,16 +152,33 @@ function showGroups({ raft: { groups }, members, nameOf }) {
   };
   const group = { title: "Group", show: text((each) => each.group) };
   const number = (title, of) => ({ title, show: text(of), isNumber: true });
-  showList("leaders", [{ title: "Member", show: text((each) => each.name) }, { title: "Groups led", show: share, isNumber: true }], members, (each) => each.id);
+  showList(
+    "leaders",
+    [
+      { title: "Member", show: text((each) => each.name) },
+      { title: "Groups led", show: share, isNumber: true },
+    ],
+    members,
+    (each) => each.id,
+  );
   showList(
     "leaderless",
-    [group, { title: "Last leader", show: text((each) => known(each.lastLeader, nameOf)) }, number("For", (each) => span(each.silentSeconds))],
+    [
+      group,
+      { title: "Last leader", show: text((each) => known(each.lastLeader, nameOf)) },
+      number("For", (each) => span(each.silentSeconds)),
+    ],
     groups.withoutLeader,
     (each) => each.group,
   );
   showList(
     "lagging",
-    [group, { title: "Member", show: text((each) => nameOf(each.member)) }, number("Entries", (each) => count(each.lagEntries)), number("Time", (each) => span(each.lagSeconds))],
+    [
+      group,
+      { title: "Member", show: text((each) => nameOf(each.member)) },
+      number("Entries", (each) => count(each.lagEntries)),
+      number("Time", (each) => span(each.lagSeconds)),
+    ],
     groups.mostLag,
     (each) => `${each.group} ${each.member}`,
   );

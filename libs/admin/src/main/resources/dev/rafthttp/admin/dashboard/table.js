@@ -42,5 +42,7 @@ export function showTable(table, columns, rows, keyOf) {
       "data-title": column.title,
     });
   const make = () => element("tr", { role: "row" }, ...shown.map(cell));
-  children(table.tBodies[0], rows, keyOf, make, (row, item) => shown.forEach((each, i) => each.show(row.children[i], item)));
+  children(table.tBodies[0], rows, keyOf, make, (row, item) =>
+    shown.forEach((each, i) => each.show(row.children[i], item)),
+  );
 }

@@ -8,8 +8,20 @@ import { plural } from "./words.js";
 const MAX_LINES = 200;
 
 const TYPES = [
-  "MsgApp", "MsgAppResp", "MsgHeartbeat", "MsgHeartbeatResp", "MsgProp", "MsgVote", "MsgVoteResp", "MsgPreVote",
-  "MsgPreVoteResp", "MsgSnap", "MsgReadIndex", "MsgReadIndexResp", "MsgTransferLeader", "MsgTimeoutNow",
+  "MsgApp",
+  "MsgAppResp",
+  "MsgHeartbeat",
+  "MsgHeartbeatResp",
+  "MsgProp",
+  "MsgVote",
+  "MsgVoteResp",
+  "MsgPreVote",
+  "MsgPreVoteResp",
+  "MsgSnap",
+  "MsgReadIndex",
+  "MsgReadIndexResp",
+  "MsgTransferLeader",
+  "MsgTimeoutNow",
 ];
 
 /** Captures the time, sender, receiver, type and remaining columns of a line. */
@@ -34,7 +46,13 @@ export function tap(name) {
 
   function draw() {
     isDrawn = true;
-    children(shown, newest, (each) => String(each.number), (each) => row(each.line), () => {});
+    children(
+      shown,
+      newest,
+      (each) => String(each.number),
+      (each) => row(each.line),
+      () => {},
+    );
     shown.hidden = newest.length === 0;
     write(note, plural(seen, "1 message", "# messages"));
   }
@@ -42,7 +60,14 @@ export function tap(name) {
   function row(line) {
     const [, at, from, to, type_, rest] = LINE.exec(line) ?? [];
     return at
-      ? element("li", {}, element("time", {}, at.slice(11, 23)), ` ${name(from)} → ${name(to)} `, element("b", {}, type_), ` ${rest}`)
+      ? element(
+          "li",
+          {},
+          element("time", {}, at.slice(11, 23)),
+          ` ${name(from)} → ${name(to)} `,
+          element("b", {}, type_),
+          ` ${rest}`,
+        )
       : element("li", {}, line);
   }
 

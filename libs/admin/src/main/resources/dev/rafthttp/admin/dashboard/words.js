@@ -26,7 +26,9 @@ export function perSecond(value, one, many) {
 /** Formats a duration given in nanoseconds. */
 export function duration(nanos) {
   const millis = nanos / 1e6;
-  return millis < 1000 ? `${millis < 10 ? short.format(millis) : whole.format(millis)} ms` : `${short.format(millis / 1000)} s`;
+  return millis < 1000
+    ? `${millis < 10 ? short.format(millis) : whole.format(millis)} ms`
+    : `${short.format(millis / 1000)} s`;
 }
 
 /** Formats the time elapsed since a date. */
@@ -48,12 +50,18 @@ export function span(seconds) {
  */
 export function withoutExceptions(text) {
   const words = (name) => name.replace(/(?<=[a-z])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])/g, " ").toLowerCase();
-  return text.replace(/\b(?:[a-z]\w*\.)*(?:\w+\$)?([A-Z]\w*?)?(?:Exception|(?<=\w)Error)\b(: )?/g, (_, name = "Failure", message) =>
-    message ? "" : (FAILURES[name.toUpperCase()] ?? words(name)),
+  return text.replace(
+    /\b(?:[a-z]\w*\.)*(?:\w+\$)?([A-Z]\w*?)?(?:Exception|(?<=\w)Error)\b(: )?/g,
+    (_, name = "Failure", message) => (message ? "" : (FAILURES[name.toUpperCase()] ?? words(name))),
   );
 }
 
-const FAILURES = { EOF: "unexpected end of stream", HTTPEOF: "unexpected end of stream", IO: "connection failed", CLOSEDCHANNEL: "connection closed" };
+const FAILURES = {
+  EOF: "unexpected end of stream",
+  HTTPEOF: "unexpected end of stream",
+  IO: "connection failed",
+  CLOSEDCHANNEL: "connection closed",
+};
 
 function roughly(seconds) {
   if (seconds < 120) {
@@ -132,8 +140,15 @@ const SENTENCES = {
     e.succeeded ? "good" : "bad",
     `Snapshot from ${name(e.from)} to ${name(e.to)} ${e.succeeded ? "completed" : "failed"} after ${bytes(e.bytes)}`,
   ],
-  "lane-detached": (e, name) => ["warn", `The ${e.lane} stream from ${name(e.from)} to ${name(e.to)} disconnected${e.reason ? `: ${e.reason}` : ""}`],
-  "request-refused": (e, name) => ["warn", `The frontend for ${name(e.frontend)} rejected a ${e.request} request${e.from ? ` from ${name(e.from)}` : ""} with status ${e.status}${e.total > 1 ? ` (${count(e.total)} times)` : ""}: ${e.reason}`],
+  "lane-detached": (e, name) => [
+    "warn",
+    `The ${e.lane} stream from ${name(e.from)} to ${name(e.to)} disconnected${e.reason ? `: ${e.reason}` : ""}`,
+  ],
+  "request-refused": (e, name) => [
+    "warn",
+    `The frontend for ${name(e.frontend)} rejected a ${e.request} request${e.from ? ` from ${name(e.from)}` : ""}` +
+      ` with status ${e.status}${e.total > 1 ? ` (${count(e.total)} times)` : ""}: ${e.reason}`,
+  ],
   "safety-violation": (e) => ["bad", `Safety violation (${e.property}): ${e.description}`],
   "duplicate-member": (e, name) => ["bad", `Two processes claim to be ${name(e.from)}: ${e.reason}`],
 };

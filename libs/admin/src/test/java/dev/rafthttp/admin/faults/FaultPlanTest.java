@@ -22,7 +22,8 @@ class FaultPlanTest {
     void shouldParseAllFields() {
         FaultPlan plan = parse("""
                 {"seed": 7, "rules": [
-                    {"from": "anna", "to": "b", "types": ["MsgApp", "MsgHeartbeat"], "lane": "message", "probability": 0.5,
+                    {"from": "anna", "to": "b", "types": ["MsgApp", "MsgHeartbeat"], "lane": "message", \
+                    "probability": 0.5,
                      "action": "delay", "delay": "200ms", "jitter": "1s", "limit": 3},
                     {"action": "throttle", "bytesPerSecond": 1000, "types": "MsgApp"}]}
                 """);

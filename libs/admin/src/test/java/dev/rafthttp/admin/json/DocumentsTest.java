@@ -42,8 +42,8 @@ class DocumentsTest {
                 List.of(URI.create("http://x/?a=1&c=2")));
 
         assertThat(line(whole))
-                .isEqualTo(
-                        "{\"member\":\"a\",\"cluster\":\"cafe\",\"reportedBy\":\"b\",\"urls\":[\"http://x/?a=1&c=2\"]}");
+                .isEqualTo("{\"member\":\"a\",\"cluster\":\"cafe\",\"reportedBy\":\"b\","
+                        + "\"urls\":[\"http://x/?a=1&c=2\"]}");
     }
 
     @Test

@@ -47,8 +47,8 @@ class RaftObserverTest extends ObserverFixture {
         send(A, B, message(MsgHeartbeat, -1));
 
         assertThat(Documents.line(Documents.object(observer.status())))
-                .isEqualTo(
-                        "{\"state\":\"unknown\",\"uninterpreted\":2,\"followers\":[],\"unreachable\":[],\"elections\":[],\"outages\":[]}");
+                .isEqualTo("{\"state\":\"unknown\",\"uninterpreted\":2,\"followers\":[],\"unreachable\":[],"
+                        + "\"elections\":[],\"outages\":[]}");
     }
 
     @Test

@@ -5,8 +5,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects that a peer or its Raft node has started, so that its streams are dialed without waiting for the backoff. Each
- * sign counts once per {@link Incarnation}, so streams that cannot open are still redialed with backoff.
+ * Detects that a peer or its Raft node has started, so that its streams are dialed without waiting for the backoff.
+ * Each sign counts once per {@link Incarnation}, so streams that cannot open are still redialed with backoff.
  *
  * <p>Thread-safe. A race may report a start twice, which costs at most one dial.
  */

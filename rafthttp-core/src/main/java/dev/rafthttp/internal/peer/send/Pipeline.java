@@ -33,8 +33,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends each message in its own post, like etcd's {@code pipeline}. Used for MsgSnap, and for other messages while no
- * stream is attached. Posts may be reordered, unless they pass through {@link OrderedPosts}. If the peer is unavailable, the queued messages are dropped, just as when
- * a stream is lost. Urgent messages are sent first, and one of the concurrent posts is reserved for them.
+ * stream is attached. Posts may be reordered, unless they pass through {@link OrderedPosts}. If the peer is
+ * unavailable, the queued messages are dropped, just as when a stream is lost. Urgent messages are sent first, and one
+ * of the concurrent posts is reserved for them.
  *
  * <p>Thread-safe. The mailbox owns the state.
  */

@@ -42,9 +42,9 @@ import org.jspecify.annotations.Nullable;
  * <h2>Threading</h2>
  *
  * A sender that finds the lane idle writes on its own thread, for the lowest latency. While a write is in flight,
- * senders only enqueue, so writes are coalesced whenever the network is the bottleneck. On a fast network, writes complete
- * immediately and none would be coalesced. A recently written lane is therefore handed to the {@link WriteScheduler}, and
- * messages accumulate while the scheduler's thread wakes up.
+ * senders only enqueue, so writes are coalesced whenever the network is the bottleneck. On a fast network, writes
+ * complete immediately and none would be coalesced. A recently written lane is therefore handed to the {@link
+ * WriteScheduler}, and messages accumulate while the scheduler's thread wakes up.
  *
  * <p>If a selector thread sends messages while processing its reads, the lane is not handed off. Instead, the selector
  * thread writes the lane once, after it has finished all its reads.
@@ -67,9 +67,9 @@ public final class StreamWriter {
         /** Messages are written to the stream. */
         ATTACHED,
         /**
-         * Messages are dropped, unless the lane has {@link OrderedPosts}. If the peer dials the streams, the lane is in this
-         * phase whenever no stream is attached. After a graceful close, however, the lane enters this phase only if the
-         * peer does not redial within one dial timeout.
+         * Messages are dropped, unless the lane has {@link OrderedPosts}. If the peer dials the streams, the lane is in
+         * this phase whenever no stream is attached. After a graceful close, however, the lane enters this phase only
+         * if the peer does not redial within one dial timeout.
          */
         DETACHED
     }

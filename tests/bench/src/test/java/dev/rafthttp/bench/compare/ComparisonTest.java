@@ -89,7 +89,8 @@ class ComparisonTest {
         comparison.add(
                 "rafthttp",
                 List.of(
-                        "rafthttp peers=1 size=128 window=2048 n=9  7 msg/s  8.5 MB/s  cpu 9.99 us/msg  threads 9  heap 9 KiB/peer",
+                        "rafthttp peers=1 size=128 window=2048 n=9  7 msg/s  8.5 MB/s  cpu 9.99 us/msg  threads"
+                                + " 9  heap 9 KiB/peer",
                         "rafthttp with 256 peers: 2100000 messages per second in total, 0.890 us of CPU per message,"
                                 + " 93 KiB of heap per peer. Compared with the 1-peer run:"
                                 + " 1.60 x the CPU per message, -2 additional threads."));
@@ -105,7 +106,8 @@ class ComparisonTest {
 
     private static List<String> paced(double p50, double cpu, double sidecarsCpu) {
         String line = Lines.format(
-                "x paced size=128 rate=2000 n=9 p50=%.1fus p99=%.1fus p999=9.0us max=9.0us  cpu %.2f us/msg  4.00 switches/msg",
+                "x paced size=128 rate=2000 n=9 p50=%.1fus p99=%.1fus p999=9.0us max=9.0us  cpu %.2f us/msg "
+                        + " 4.00 switches/msg",
                 p50, 2 * p50, cpu);
         return List.of(
                 sidecarsCpu == 0
@@ -127,7 +129,8 @@ class ComparisonTest {
                         title + ": CPU µs per message | 60.00 | 80.00 | 0.75 × | 50.00 | 1.20 × |  |",
                         title + ": p50 µs | 22.00 | 40.00 | 0.55 × | 20.00 | 1.10 × |  |",
                         title
-                                + " through two sidecars: CPU µs per message | 250 | 80.00 | 3.13 × | 50.00 | 5.00 × |  |",
+                                + " through two sidecars: CPU µs per message | 250 | 80.00 | 3.13 × | 50.00 |"
+                                + " 5.00 × |  |",
                         title + " through two sidecars: CPU µs per message (sidecars only) | 200 |  |  |  |  |  |");
     }
 

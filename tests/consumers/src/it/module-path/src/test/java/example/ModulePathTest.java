@@ -21,7 +21,8 @@ class ModulePathTest {
     @Test
     void shouldLoadSidecarClientWithSessionProtocol() {
         try (SidecarClient client = SidecarClient.builder(
-                        URI.create("http://127.0.0.1:1"), new MemberId(1), new ClusterId(1), envelope -> RaftCallback.ACCEPTED)
+                        URI.create("http://127.0.0.1:1"), new MemberId(1), new ClusterId(1),
+                        envelope -> RaftCallback.ACCEPTED)
                 .build()) {
             assertFalse(client.setPeers(List.of(), List.of(new MemberId(2))).isDone());
         }

@@ -123,8 +123,8 @@ class RollingUpgradeIT {
     }
 
     /**
-     * A snapshot fails when the receiving node stops, and Raft's next attempt continues from the data that the old build
-     * has stored. The sender runs the old build in the first round, and the new build in the second.
+     * A snapshot fails when the receiving node stops, and Raft's next attempt continues from the data that the old
+     * build has stored. The sender runs the old build in the first round, and the new build in the second.
      */
     @Test
     void shouldResumeSnapshotWhenReceiverIsUpgraded() throws IOException {

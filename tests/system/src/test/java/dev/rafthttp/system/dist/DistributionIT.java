@@ -126,7 +126,8 @@ class DistributionIT {
                 directory.resolve("completion"), rafthttp("completion", "bash").stdout());
         String tabs = """
                 source "$0"
-                tab() { COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)) COMP_LINE=$*; _complete_rafthttp; echo "${COMPREPLY[@]}"; }
+                tab() { COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)) COMP_LINE=$*; _complete_rafthttp; \
+                echo "${COMPREPLY[@]}"; }
                 tab rafthttp dec; tab rafthttp relay --listen-up; tab rafthttp help sid
                 """;
 
@@ -143,7 +144,8 @@ class DistributionIT {
         assertThat(rafthttp("decode", "--stream=message", "--json", capture.toString()))
                 .isEqualTo(new Result(
                         0,
-                        "{\"offset\":0,\"bytes\":14,\"message\":{\"type\":\"MsgHeartbeat\",\"to\":\"2\",\"from\":\"1\"}}\n",
+                        "{\"offset\":0,\"bytes\":14,\"message\":{\"type\":\"MsgHeartbeat\",\"to\":\"2\","
+                                + "\"from\":\"1\"}}\n",
                         ""));
     }
 
