@@ -36,41 +36,41 @@ class BlockStreamTest {
     private final CountedDeflate deflate = new CountedDeflate();
     private final Extensions extensions =
             new Extensions(true, false, false, false, Optional.of("crc32c"), Optional.of(deflate));
-    private final PeerBench bench = new PeerBench();
+    private final PeerHarness harness = new PeerHarness();
     private final ScriptedSink sink = new ScriptedSink();
 
     @AfterEach
     void assertNoLeakAfterClose() {
-        bench.peer.close();
-        bench.settle();
+        harness.peer.close();
+        harness.settle();
         assertThat(deflate.nativeBytes()).isZero();
     }
 
     @Test
     void shouldCompressOnCallerThreadOnlyWhenChunkIsSmall() {
         attach(sink);
-        bench.send(SMALL);
+        harness.send(SMALL);
         assertThat(sink.writes()).hasSize(1);
-        bench.settle();
-        bench.rest();
+        harness.settle();
+        harness.rest();
 
-        bench.send(LARGE);
+        harness.send(LARGE);
         assertThat(sink.writes()).hasSize(1);
-        bench.settle();
+        harness.settle();
         assertThat(sink.writes()).hasSize(2);
 
         long frameBytes = 2L * Long.BYTES + SMALL.getSerializedSize() + LARGE.getSerializedSize();
-        assertThat(bench.status(Lane.MESSAGE).encoding())
+        assertThat(harness.status(Lane.MESSAGE).encoding())
                 .isEqualTo(new Encoding(true, Optional.of("deflate"), frameBytes, sink.bytes().length, 0));
     }
 
     @Test
     void shouldNotWriteWhenStreamClosesBeforeCompressionRuns() {
         OutboundStream stream = attach(sink);
-        bench.send(LARGE);
+        harness.send(LARGE);
 
         stream.close(LOST);
-        bench.settle();
+        harness.settle();
 
         assertThat(sink.writes()).isEmpty();
         assertThat(deflate.nativeBytes()).isZero();
@@ -84,22 +84,22 @@ class BlockStreamTest {
 
         finished.finish();
         finished.responseEnded(LOST);
-        bench.settle();
+        harness.settle();
         assertThat(sink.ends()).isOne();
         assertThat(deflate.nativeBytes()).as("after finish").isZero();
 
         attach(new ScriptedSink().failAtOnce());
-        bench.send(SMALL);
-        bench.settle();
+        harness.send(SMALL);
+        harness.settle();
         assertThat(deflate.nativeBytes()).as("after a failed write").isZero();
 
-        bench.peer.close();
+        harness.peer.close();
         attach(new ScriptedSink());
     }
 
     @Test
     void shouldFreeDecompressorWhenStreamEnds() {
-        bench.peer.start();
+        harness.peer.start();
         accept(new ScriptedInbound());
         StreamReceiver closed = accept(new ScriptedInbound());
         assertThat(deflate.nativeBytes()).as("after replacement").isOne();
@@ -107,8 +107,10 @@ class BlockStreamTest {
         closed.close(LOST);
         assertThat(deflate.nativeBytes()).as("after close").isZero();
 
-        bench.peer.inbound(StreamType.MESSAGE).acceptBatches(bench.peer.inbox().recipient(), "id", null, extensions);
-        bench.pass(2_000);
+        harness.peer
+                .inbound(StreamType.MESSAGE)
+                .acceptBatches(harness.peer.inbox().recipient(), "id", null, extensions);
+        harness.pass(2_000);
         assertThat(deflate.nativeBytes()).as("after the idle timeout").isZero();
 
         accept(new ScriptedInbound());
@@ -142,9 +144,9 @@ class BlockStreamTest {
         ByteBuffer body = ByteBuffer.wrap(written(LARGE, SMALL, LARGE));
         List<Object> responses = new ArrayList<>();
 
-        bench.peer
+        harness.peer
                 .inbound(StreamType.MESSAGE)
-                .acceptBatches(bench.peer.inbox().recipient(), "id", null, extensions)
+                .acceptBatches(harness.peer.inbox().recipient(), "id", null, extensions)
                 .receive(new Batch(0, Batch.Position.MIDDLE, body), new BatchReceiver.Responder() {
                     @Override
                     public void respond(Batch.Response response) {
@@ -156,29 +158,29 @@ class BlockStreamTest {
                         responses.add(why);
                     }
                 });
-        bench.settle();
+        harness.settle();
 
         assertThat(responses).containsExactly(new Batch.Response(new Acknowledgement(3, 0, 0), true));
     }
 
     private OutboundStream attach(ScriptedSink to) {
-        OutboundStream stream = bench.peer.attach(StreamType.MESSAGE, to, extensions, null);
-        bench.settle();
-        bench.rest();
+        OutboundStream stream = harness.peer.attach(StreamType.MESSAGE, to, extensions, null);
+        harness.settle();
+        harness.rest();
         return stream;
     }
 
     private StreamReceiver accept(InboundStream stream) {
-        return bench.peer
+        return harness.peer
                 .inbound(StreamType.MESSAGE)
-                .accept(bench.peer.inbox().recipient(), stream, PeerBench.MAX_SILENCE, null, extensions);
+                .accept(harness.peer.inbox().recipient(), stream, PeerHarness.MAX_SILENCE, null, extensions);
     }
 
     private byte[] written(Message... messages) {
         attach(sink);
         for (Message message : messages) {
-            bench.send(message);
-            bench.settle();
+            harness.send(message);
+            harness.settle();
         }
         return sink.bytes();
     }

@@ -42,7 +42,8 @@ class EventAfterStateTest {
             new Random(1),
             List.of(id -> event -> listener.onEvent(event)),
             TransportHooks.NONE);
-    private final Peer peer = new Peer(environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, poster);
+    private final Peer peer =
+            new Peer(environment, PeerHarness.ID, List.of(PeerHarness.URL), Dialect.PUSH, false, poster);
 
     private void observe(Class<? extends PeerEvent> type, Lane lane) {
         listener = event -> {
@@ -79,7 +80,7 @@ class EventAfterStateTest {
         send(MessageType.MsgHeartbeat);
         observe(PeerEvent.DialFailed.class, Lane.MESSAGE);
 
-        peer.mailbox().execute(() -> peer.dialFailed(StreamType.MESSAGE, PeerBench.URL, CUT, false));
+        peer.mailbox().execute(() -> peer.dialFailed(StreamType.MESSAGE, PeerHarness.URL, CUT, false));
 
         assertEmptyAfterOneDrop(DropReason.STREAM_LOST);
     }
@@ -145,7 +146,7 @@ class EventAfterStateTest {
 
     @Test
     void shouldDropWaitingAppendsBeforePostIsInDoubt() {
-        peer.dialFailed(StreamType.MSGAPP, PeerBench.URL, CUT, false);
+        peer.dialFailed(StreamType.MSGAPP, PeerHarness.URL, CUT, false);
         send(MessageType.MsgApp);
         send(MessageType.MsgApp);
         observe(PeerEvent.InDoubt.class, Lane.MSGAPP);

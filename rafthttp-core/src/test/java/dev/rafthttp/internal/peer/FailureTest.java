@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.peer;
 
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
-import static dev.rafthttp.internal.peer.send.WriterBench.assertWritten;
+import static dev.rafthttp.internal.peer.send.WriterHarness.assertWritten;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Dialect;
@@ -30,7 +30,7 @@ import dev.rafthttp.internal.peer.common.WriteScheduler;
 import dev.rafthttp.internal.peer.receive.StreamReceiver;
 import dev.rafthttp.internal.peer.send.Pipeline;
 import dev.rafthttp.internal.peer.send.Poster;
-import dev.rafthttp.internal.peer.send.WriterBench;
+import dev.rafthttp.internal.peer.send.WriterHarness;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
@@ -102,7 +102,7 @@ class FailureTest {
                 new Random(1),
                 List.of(id -> metrics),
                 coupler);
-        return new Peer(environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, poster);
+        return new Peer(environment, PeerHarness.ID, List.of(PeerHarness.URL), Dialect.PUSH, false, poster);
     }
 
     @Test
@@ -117,7 +117,7 @@ class FailureTest {
                             Runnable::run,
                             fixture.scheduler,
                             TransportHooks.NONE)
-                    .unreachable(PeerBench.ID);
+                    .unreachable(PeerHarness.ID);
         } finally {
             self.setUncaughtExceptionHandler(null);
         }
@@ -129,7 +129,7 @@ class FailureTest {
     }
 
     private void attach(Peer peer, StreamSink to, FrameEncoder encoder) {
-        WriterBench.attach(peer.writer(StreamType.MESSAGE), to, encoder, true);
+        WriterHarness.attach(peer.writer(StreamType.MESSAGE), to, encoder, true);
         rest();
     }
 
@@ -198,7 +198,7 @@ class FailureTest {
         assertThat(poster.posts()).hasSize(40);
         StreamReceiver receiver = peer.inbound(StreamType.MESSAGE)
                 .accept(peer.inbox().recipient(), new ScriptedInbound(), Duration.ofSeconds(3));
-        receiver.receive(PeerBench.frames(heartbeat(7), heartbeat(8)));
+        receiver.receive(PeerHarness.frames(heartbeat(7), heartbeat(8)));
         receiver.close(new IOException("reset"));
         assertThat(fixture.raft.processed()).hasSize(2);
         peer.close();
@@ -351,12 +351,12 @@ class FailureTest {
                 FailureTest.<RuntimeException>sneakyThrow(failure);
             }
         };
-        WriterBench.attach(peer.writer(StreamType.MSGAPP), broken, new MessageEncoder(), true);
+        WriterHarness.attach(peer.writer(StreamType.MSGAPP), broken, new MessageEncoder(), true);
         attach(peer, sink, new MessageEncoder());
 
         fixture.scheduler.advance(Duration.ofMillis(1400));
 
-        assertThat(WriterBench.framesIn(sink).linkHeartbeats()).isGreaterThanOrEqualTo(2);
+        assertThat(WriterHarness.framesIn(sink).linkHeartbeats()).isGreaterThanOrEqualTo(2);
         fixture.scheduler.advance(Duration.ofSeconds(1));
         assertThat(lane(peer, Lane.MESSAGE).attached())
                 .as("attached after the ack timeout")
@@ -396,7 +396,7 @@ class FailureTest {
                 new Random(1),
                 List.of(fixture.metrics),
                 TransportHooks.NONE);
-        return new Peer(environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, poster);
+        return new Peer(environment, PeerHarness.ID, List.of(PeerHarness.URL), Dialect.PUSH, false, poster);
     }
 
     @ParameterizedTest
@@ -426,7 +426,7 @@ class FailureTest {
     void shouldReportSnapshotWhenRemovalCallbackThrows(Throwable failure) {
         List<String> calls = new ArrayList<>();
         Peer peer = peerWithThrowingRaft(calls, failure);
-        poster.endAtOnce(outcome -> outcome.rejected(new RemovedMemberException(PeerBench.ID, "removed")));
+        poster.endAtOnce(outcome -> outcome.rejected(new RemovedMemberException(PeerHarness.ID, "removed")));
 
         for (int i = 1; i <= 2; i++) {
             assertThat(send(peer, TestMessages.snapshot(i))).isTrue();
@@ -438,7 +438,7 @@ class FailureTest {
         assertThat(failedReports.texts())
                 .contains(
                         "Raft callback failed while reporting that this member was removed",
-                        "Raft callback failed while reporting that a snapshot to peer " + PeerBench.ID
+                        "Raft callback failed while reporting that a snapshot to peer " + PeerHarness.ID
                                 + " ended with FAILURE");
     }
 

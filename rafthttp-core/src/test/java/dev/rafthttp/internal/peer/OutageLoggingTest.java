@@ -23,11 +23,11 @@ class OutageLoggingTest {
     @AutoClose
     private final LogLines log = LogLines.named("dev.rafthttp");
 
-    private final PeerBench bench = new PeerBench(config -> config.streamTimeout(Duration.ofSeconds(5)), false);
+    private final PeerHarness harness = new PeerHarness(config -> config.streamTimeout(Duration.ofSeconds(5)), false);
 
     private List<OutboundStream> connect() {
         return Stream.of(StreamType.values())
-                .map(type -> bench.attach(type, new ScriptedSink()))
+                .map(type -> harness.attach(type, new ScriptedSink()))
                 .toList();
     }
 
@@ -37,20 +37,20 @@ class OutageLoggingTest {
 
     private void failDials(RaftTransportException cause) {
         for (StreamType type : StreamType.values()) {
-            bench.peer.dialFailed(type, PeerBench.URL, cause, false);
+            harness.peer.dialFailed(type, PeerHarness.URL, cause, false);
         }
     }
 
     private void failDialsFor(int seconds) {
         for (int i = 0; i < seconds; i++) {
             failDials(REFUSED);
-            bench.send(heartbeat(i));
-            bench.pass(999);
+            harness.send(heartbeat(i));
+            harness.pass(999);
         }
     }
 
     private void closeInboundGracefully() {
-        bench.accept(StreamType.MESSAGE).close(new GracefulClose());
+        harness.accept(StreamType.MESSAGE).close(new GracefulClose());
     }
 
     @Test
@@ -72,20 +72,20 @@ class OutageLoggingTest {
     void shouldNotLogRecoveryUntilBothStreamsAreOpen() {
         failDialsFor(1);
 
-        bench.attach(StreamType.MESSAGE, new ScriptedSink());
-        bench.peer.dialFailed(StreamType.MSGAPP, PeerBench.URL, REFUSED, false);
+        harness.attach(StreamType.MESSAGE, new ScriptedSink());
+        harness.peer.dialFailed(StreamType.MSGAPP, PeerHarness.URL, REFUSED, false);
         assertThat(log.texts()).containsExactly("connection refused; retrying");
 
-        bench.attach(StreamType.MSGAPP, new ScriptedSink());
+        harness.attach(StreamType.MSGAPP, new ScriptedSink());
         assertThat(log.texts()).hasSize(2);
     }
 
     @Test
     void shouldWarnOnceWhenSilentPeerTimesOut() {
-        bench.peer.start();
+        harness.peer.start();
         connect();
 
-        bench.pass(10_000);
+        harness.pass(10_000);
         failDialsFor(10);
 
         assertThat(log.warnings()).singleElement().asString().startsWith("peer 2 has been silent for");
@@ -104,7 +104,7 @@ class OutageLoggingTest {
         assertThat(log.texts()).hasSize(3).contains("peer 2 has shut down");
 
         reset(streams);
-        bench.pass(1_000);
+        harness.pass(1_000);
         assertThat(log.warnings()).as("a later crash").hasSize(1);
     }
 
@@ -112,7 +112,7 @@ class OutageLoggingTest {
     void shouldNotWarnWhenShutdownFollowsLostStreams() {
         reset(connect());
         failDials(REFUSED);
-        bench.pass(500);
+        harness.pass(500);
 
         closeInboundGracefully();
         failDialsFor(5);
@@ -124,10 +124,10 @@ class OutageLoggingTest {
     void shouldWarnAboutCrashAfterStreamRenewal() {
         List<OutboundStream> streams = connect();
         closeInboundGracefully();
-        bench.accept(StreamType.MESSAGE).begin();
+        harness.accept(StreamType.MESSAGE).begin();
 
         reset(streams);
-        bench.pass(1_000);
+        harness.pass(1_000);
 
         assertThat(log.warnings()).hasSize(1);
     }

@@ -5,9 +5,9 @@ import static dev.rafthttp.fixture.TestMessages.fromPeer;
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static dev.rafthttp.fixture.TestMessages.proposal;
 import static dev.rafthttp.fixture.TestMessages.snapshot;
-import static dev.rafthttp.internal.peer.PeerBench.frames;
-import static dev.rafthttp.internal.peer.PeerBench.framesAsGiven;
-import static dev.rafthttp.internal.peer.PeerBench.msgAppFrames;
+import static dev.rafthttp.internal.peer.PeerHarness.frames;
+import static dev.rafthttp.internal.peer.PeerHarness.framesAsGiven;
+import static dev.rafthttp.internal.peer.PeerHarness.msgAppFrames;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.entry;
@@ -36,49 +36,49 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the handling of inbound messages. */
 class PeerReceiveTest {
-    private final PeerBench bench = new PeerBench();
+    private final PeerHarness harness = new PeerHarness();
 
     @Test
     void shouldDeliverMessagesInOrderBeforeReceiveReturns() {
-        StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
+        StreamReceiver receiver = harness.accept(StreamType.MESSAGE);
 
         receiver.receive(frames(heartbeat(1), heartbeat(2), heartbeat(3)));
 
-        assertThat(bench.raft.processed())
+        assertThat(harness.raft.processed())
                 .containsExactly(fromPeer(heartbeat(1)), fromPeer(heartbeat(2)), fromPeer(heartbeat(3)));
         assertThat(receiver.delivered()).isEqualTo(3);
-        assertThat(bench.peer.status().received()).isEqualTo(3);
-        assertThat(bench.metrics.count("received", Lane.MESSAGE, MessageType.MsgHeartbeat))
+        assertThat(harness.peer.status().received()).isEqualTo(3);
+        assertThat(harness.metrics.count("received", Lane.MESSAGE, MessageType.MsgHeartbeat))
                 .isEqualTo(3);
     }
 
     @Test
     void shouldDeliverProposalsInOrderWithoutBackpressure() {
-        StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
+        StreamReceiver receiver = harness.accept(StreamType.MESSAGE);
 
         receiver.receive(frames(proposal(1), heartbeat(1), proposal(2)));
 
         assertThat(receiver.delivered()).isEqualTo(3);
-        assertThat(bench.processed()).containsExactly("MsgProp 1", "MsgHeartbeat 1", "MsgProp 2");
+        assertThat(harness.processed()).containsExactly("MsgProp 1", "MsgHeartbeat 1", "MsgProp 2");
     }
 
     /** Blocks proposals, as Raft does while there is no leader. */
     private void holdProposals() {
-        bench.raft.backpressure().holdWhen(message -> message.getType() == MessageType.MsgProp);
+        harness.raft.backpressure().holdWhen(message -> message.getType() == MessageType.MsgProp);
     }
 
     @Test
     void shouldNotBlockOtherMessagesWhenProposalQueueIsFull() {
         holdProposals();
-        StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
+        StreamReceiver receiver = harness.accept(StreamType.MESSAGE);
 
         for (int i = 0; i < 5000; i++) {
             receiver.receive(frames(proposal(i)));
         }
         receiver.receive(frames(heartbeat(1)));
 
-        assertThat(bench.processed()).containsExactly("MsgHeartbeat 1");
-        assertThat(bench.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.PROPOSALS_FULL, 903L));
+        assertThat(harness.processed()).containsExactly("MsgHeartbeat 1");
+        assertThat(harness.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.PROPOSALS_FULL, 903L));
         assertThat(receiver.delivered()).isEqualTo(4098);
         assertThat(receiver.rejected()).isEqualTo(903);
     }
@@ -86,30 +86,30 @@ class PeerReceiveTest {
     @Test
     void shouldNotCountDroppedProposalAsReceived() {
         holdProposals();
-        StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
+        StreamReceiver receiver = harness.accept(StreamType.MESSAGE);
         for (int i = 0; i < 5000; i++) {
             receiver.receive(frames(proposal(i)));
         }
-        bench.raft.backpressure().release();
-        bench.settle();
+        harness.raft.backpressure().release();
+        harness.settle();
 
-        assertThat(bench.processed()).hasSize(4097);
-        assertThat(bench.peer.status().received()).isEqualTo(4097);
-        assertThat(bench.metrics.count("received", Lane.MESSAGE, MessageType.MsgProp))
+        assertThat(harness.processed()).hasSize(4097);
+        assertThat(harness.peer.status().received()).isEqualTo(4097);
+        assertThat(harness.metrics.count("received", Lane.MESSAGE, MessageType.MsgProp))
                 .isEqualTo(4097);
-        assertThat(bench.metrics.count("dropped", Lane.MESSAGE, MessageType.MsgProp, DropReason.PROPOSALS_FULL))
+        assertThat(harness.metrics.count("dropped", Lane.MESSAGE, MessageType.MsgProp, DropReason.PROPOSALS_FULL))
                 .isEqualTo(903);
     }
 
     @Test
     void shouldRateLimitWarningsWhenProposalsAreDropped() {
         holdProposals();
-        StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
+        StreamReceiver receiver = harness.accept(StreamType.MESSAGE);
         try (LogLines lines = LogLines.named("dev.rafthttp.internal.health.PeerLog")) {
             for (int i = 0; i < 5000; i++) {
                 receiver.receive(frames(proposal(i)));
             }
-            bench.fixture.scheduler.advance(Duration.ofSeconds(5));
+            harness.fixture.scheduler.advance(Duration.ofSeconds(5));
             receiver.receive(frames(proposal(5000)));
 
             assertThat(lines.warnings()).hasSize(2);
@@ -118,27 +118,27 @@ class PeerReceiveTest {
                     .endsWith(" from peer 2 (message lane): proposals_full");
             assertThat(lines.warnings().get(1)).contains("proposals_full (902 similar messages suppressed)");
         }
-        assertThat(bench.raft.unreachable()).isEmpty();
+        assertThat(harness.raft.unreachable()).isEmpty();
     }
 
     @Test
     void shouldDropQueuedProposalsWhenClosed() {
-        StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
+        StreamReceiver receiver = harness.accept(StreamType.MESSAGE);
         holdProposals();
         receiver.receive(frames(proposal(1), proposal(2), proposal(3)));
 
-        bench.peer.close();
-        bench.raft.backpressure().release();
-        bench.settle();
+        harness.peer.close();
+        harness.raft.backpressure().release();
+        harness.settle();
 
-        assertThat(bench.processed()).containsExactly("MsgProp 1");
-        assertThat(bench.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.CLOSED, 2L));
+        assertThat(harness.processed()).containsExactly("MsgProp 1");
+        assertThat(harness.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.CLOSED, 2L));
     }
 
     @Test
     void shouldContinueAndRateLimitLogWhenCallbackThrows() {
-        StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
-        bench.raft.onProcess(message -> {
+        StreamReceiver receiver = harness.accept(StreamType.MESSAGE);
+        harness.raft.onProcess(message -> {
             if (message.getCommit() != 3) {
                 throw new IOException("disk full");
             }
@@ -149,16 +149,16 @@ class PeerReceiveTest {
             assertThat(lines.warnings())
                     .containsExactly("Raft failed to process MsgHeartbeat from peer 2 (message lane)");
         }
-        assertThat(bench.processed()).containsExactly("MsgHeartbeat 3");
+        assertThat(harness.processed()).containsExactly("MsgHeartbeat 3");
         assertThat(receiver.delivered()).isEqualTo(3);
-        assertThat(bench.metrics.count("processFailed", Lane.MESSAGE, MessageType.MsgHeartbeat))
+        assertThat(harness.metrics.count("processFailed", Lane.MESSAGE, MessageType.MsgHeartbeat))
                 .isEqualTo(2);
     }
 
     @Test
     void shouldDeliverNextProposalWhenCallbackIsInterrupted() {
-        StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
-        bench.raft.onProcess(message -> {
+        StreamReceiver receiver = harness.accept(StreamType.MESSAGE);
+        harness.raft.onProcess(message -> {
             if (message.getIndex() == 1) {
                 throw new InterruptedException("stop");
             }
@@ -166,31 +166,31 @@ class PeerReceiveTest {
         receiver.receive(frames(proposal(1), proposal(2)));
 
         assertThat(Thread.interrupted()).isFalse();
-        bench.settle();
+        harness.settle();
 
-        assertThat(bench.processed()).containsExactly("MsgProp 2");
+        assertThat(harness.processed()).containsExactly("MsgProp 2");
     }
 
     @Test
     void shouldDropMessageReceivedWhilePeerIsClosing() {
-        StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
+        StreamReceiver receiver = harness.accept(StreamType.MESSAGE);
 
         receiver.receive(frames());
         // Close the peer from within a mailbox event, so that the stream is still open when the message arrives.
-        bench.peer.mailbox().execute(() -> {
-            bench.peer.close();
+        harness.peer.mailbox().execute(() -> {
+            harness.peer.close();
             receiver.receive(frames(heartbeat(1)));
         });
-        bench.settle();
+        harness.settle();
 
-        assertThat(bench.processed()).isEmpty();
-        assertThat(bench.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.CLOSED, 1L));
+        assertThat(harness.processed()).isEmpty();
+        assertThat(harness.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.CLOSED, 1L));
     }
 
     @Test
     void shouldNotAcknowledgeDroppedMessages() {
-        StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
-        bench.peer.inbox().close();
+        StreamReceiver receiver = harness.accept(StreamType.MESSAGE);
+        harness.peer.inbox().close();
 
         receiver.receive(frames(heartbeat(1), proposal(1)));
 
@@ -202,7 +202,7 @@ class PeerReceiveTest {
         Message vote = fromPeer(heartbeat(1)).toBuilder()
                 .setType(MessageType.MsgVoteResp)
                 .build();
-        StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
+        StreamReceiver receiver = harness.accept(StreamType.MESSAGE);
         try (LogLines lines = LogLines.named("dev.rafthttp.internal.health.PeerLog")) {
             receiver.receive(framesAsGiven(
                     vote.toBuilder().setTo(3).build(),
@@ -217,29 +217,29 @@ class PeerReceiveTest {
                             "rejected MsgVoteResp from member 3 to member 1"
                                     + " (local member 1, message stream from peer 2): from_mismatch");
         }
-        assertThat(bench.processed()).containsExactly("MsgHeartbeat 2");
-        assertThat(bench.status(Lane.MESSAGE).dropped())
+        assertThat(harness.processed()).containsExactly("MsgHeartbeat 2");
+        assertThat(harness.status(Lane.MESSAGE).dropped())
                 .containsOnly(entry(DropReason.TO_MISMATCH, 2L), entry(DropReason.FROM_MISMATCH, 1L));
-        assertThat(bench.metrics.count("dropped", Lane.MESSAGE, MessageType.MsgVoteResp, DropReason.TO_MISMATCH))
+        assertThat(harness.metrics.count("dropped", Lane.MESSAGE, MessageType.MsgVoteResp, DropReason.TO_MISMATCH))
                 .isEqualTo(2);
         // Rejected messages are not acknowledged as delivered.
         assertThat(receiver.delivered()).isEqualTo(1);
-        assertThat(bench.peer.status().received()).isEqualTo(1);
-        assertThat(bench.raft.unreachable()).isEmpty();
+        assertThat(harness.peer.status().received()).isEqualTo(1);
+        assertThat(harness.raft.unreachable()).isEmpty();
     }
 
     @Test
     void shouldRejectInvalidMessages() {
-        StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
+        StreamReceiver receiver = harness.accept(StreamType.MESSAGE);
         receiver.receive(framesAsGiven(
                 fromPeer(heartbeat(1)).toBuilder().setType(MessageType.MsgHup).build(), Message.getDefaultInstance()));
-        bench.raft.remove(PeerBench.ID);
+        harness.raft.remove(PeerHarness.ID);
         receiver.receive(frames(heartbeat(2)));
-        bench.settle();
+        harness.settle();
 
-        assertThat(bench.processed()).isEmpty();
+        assertThat(harness.processed()).isEmpty();
         assertThat(receiver.delivered()).isZero();
-        assertThat(bench.status(Lane.MESSAGE).dropped())
+        assertThat(harness.status(Lane.MESSAGE).dropped())
                 .containsOnly(
                         entry(DropReason.LOCAL_TYPE, 1L),
                         entry(DropReason.EMPTY, 1L),
@@ -248,70 +248,72 @@ class PeerReceiveTest {
 
     @Test
     void shouldRejectHeartbeatOnMsgAppStream() {
-        StreamReceiver receiver = bench.accept(StreamType.MSGAPP);
+        StreamReceiver receiver = harness.accept(StreamType.MSGAPP);
 
         receiver.receive(msgAppFrames(heartbeat(1), app(1)));
 
-        assertThat(bench.processed()).containsExactly("MsgApp 1");
-        assertThat(bench.status(Lane.MSGAPP).dropped()).containsExactly(entry(DropReason.WRONG_LANE, 1L));
+        assertThat(harness.processed()).containsExactly("MsgApp 1");
+        assertThat(harness.status(Lane.MSGAPP).dropped()).containsExactly(entry(DropReason.WRONG_LANE, 1L));
     }
 
     @Test
     void shouldAcceptForwardedProposals() {
-        StreamReceiver receiver = bench.accept(StreamType.MESSAGE);
+        StreamReceiver receiver = harness.accept(StreamType.MESSAGE);
 
         receiver.receive(
                 framesAsGiven(fromPeer(proposal(1)).toBuilder().setFrom(3).build()));
-        bench.settle();
+        harness.settle();
 
-        assertThat(bench.processed()).containsExactly("MsgProp 1");
+        assertThat(harness.processed()).containsExactly("MsgProp 1");
     }
 
     @Test
     void shouldDeliverPostOnCallerThread() throws Exception {
-        bench.peer.inbox().deliverPost(bench.peer.inbox().recipient(), heartbeat(1));
+        harness.peer.inbox().deliverPost(harness.peer.inbox().recipient(), heartbeat(1));
 
-        assertThat(bench.processed()).containsExactly("MsgHeartbeat 1");
-        assertThat(bench.peer.status().received()).isEqualTo(1);
-        assertThat(bench.metrics.count("received", Lane.PIPELINE, MessageType.MsgHeartbeat))
+        assertThat(harness.processed()).containsExactly("MsgHeartbeat 1");
+        assertThat(harness.peer.status().received()).isEqualTo(1);
+        assertThat(harness.metrics.count("received", Lane.PIPELINE, MessageType.MsgHeartbeat))
                 .isEqualTo(1);
     }
 
     @Test
     void shouldPropagateCallbackExceptionForPost() {
         IOException full = new IOException("disk full");
-        bench.raft.onProcess(message -> {
+        harness.raft.onProcess(message -> {
             throw full;
         });
 
-        assertThatThrownBy(
-                        () -> bench.peer.inbox().deliverPost(bench.peer.inbox().recipient(), heartbeat(1)))
+        assertThatThrownBy(() ->
+                        harness.peer.inbox().deliverPost(harness.peer.inbox().recipient(), heartbeat(1)))
                 .isSameAs(full);
-        assertThat(bench.metrics.count("processFailed", Lane.PIPELINE, MessageType.MsgHeartbeat))
+        assertThat(harness.metrics.count("processFailed", Lane.PIPELINE, MessageType.MsgHeartbeat))
                 .isEqualTo(1);
     }
 
     @Test
     void shouldNotReportDroppedInboundSnapshot() {
-        assertThat(bench.peer.inbox().checkPost(snapshot(1).toBuilder().setTo(9).build()))
+        assertThat(harness.peer
+                        .inbox()
+                        .checkPost(snapshot(1).toBuilder().setTo(9).build()))
                 .isPresent();
-        bench.settle();
+        harness.settle();
 
-        assertThat(bench.raft.snapshots()).isEmpty();
+        assertThat(harness.raft.snapshots()).isEmpty();
     }
 
     @Test
     void shouldCloseOldStreamWhenReplaced() {
         List<String> closed = new ArrayList<>();
-        StreamReceiver older = bench.accept(StreamType.MESSAGE, cause -> closed.add("older: " + cause.getMessage()));
-        StreamReceiver other = bench.accept(StreamType.MSGAPP, cause -> closed.add("msgapp"));
+        StreamReceiver older = harness.accept(StreamType.MESSAGE, cause -> closed.add("older: " + cause.getMessage()));
+        StreamReceiver other = harness.accept(StreamType.MSGAPP, cause -> closed.add("msgapp"));
 
-        StreamReceiver newer = bench.accept(StreamType.MESSAGE, cause -> closed.add("newer"));
+        StreamReceiver newer = harness.accept(StreamType.MESSAGE, cause -> closed.add("newer"));
         newer.receive(frames(heartbeat(1)));
 
         assertThat(closed).containsExactly("older: replaced by a newer stream");
         assertThatThrownBy(() -> older.receive(frames(heartbeat(2)))).hasMessage("the stream has been closed");
-        assertThat(bench.processed()).containsExactly("MsgHeartbeat 1");
+        assertThat(harness.processed()).containsExactly("MsgHeartbeat 1");
         assertThat(other.type()).isEqualTo(StreamType.MSGAPP);
     }
 
@@ -320,30 +322,30 @@ class PeerReceiveTest {
         StreamOrigin one = new StreamOrigin("10.0.0.1", 1, "", new Incarnation("one", 0));
         StreamOrigin other = new StreamOrigin("10.0.0.1", 2, "", null);
         assertThat(conflictingOrigin(one)).isEmpty();
-        StreamReceiver stream = bench.accept(StreamType.MESSAGE);
+        StreamReceiver stream = harness.accept(StreamType.MESSAGE);
         stream.receive(frames(heartbeat(1)));
 
-        bench.fixture.scheduler.advance(Duration.ofMillis(900));
+        harness.fixture.scheduler.advance(Duration.ofMillis(900));
         assertThat(conflictingOrigin(other)).contains(one);
         assertThat(conflictingOrigin(one)).as("same process").isEmpty();
 
-        bench.fixture.scheduler.advance(Duration.ofMillis(100));
+        harness.fixture.scheduler.advance(Duration.ofMillis(100));
         assertThat(conflictingOrigin(other)).as("after two link heartbeats").isEmpty();
     }
 
     private Optional<StreamOrigin> conflictingOrigin(StreamOrigin origin) {
-        return bench.peer.duplicates().claimStream(StreamType.MESSAGE, origin);
+        return harness.peer.duplicates().claimStream(StreamType.MESSAGE, origin);
     }
 
     @Test
     void shouldKeepNewStreamWhenOldStreamClosesLate() {
         List<String> closed = new ArrayList<>();
-        StreamReceiver older = bench.accept(StreamType.MESSAGE);
-        bench.accept(StreamType.MESSAGE, cause -> closed.add("newer"));
+        StreamReceiver older = harness.accept(StreamType.MESSAGE);
+        harness.accept(StreamType.MESSAGE, cause -> closed.add("newer"));
 
         older.close(new PeerUnreachableException("connection reset"));
         assertThat(closed).isEmpty();
-        bench.peer.close();
+        harness.peer.close();
 
         assertThat(closed).containsExactly("newer");
     }
@@ -351,11 +353,11 @@ class PeerReceiveTest {
     @Test
     void shouldCloseInboundStreamsOnceWhenClosedTwice() {
         List<String> closed = new ArrayList<>();
-        bench.accept(StreamType.MESSAGE, cause -> closed.add("message: " + cause.getMessage()));
-        bench.accept(StreamType.MSGAPP, cause -> closed.add("msgapp: " + cause.getMessage()));
+        harness.accept(StreamType.MESSAGE, cause -> closed.add("message: " + cause.getMessage()));
+        harness.accept(StreamType.MSGAPP, cause -> closed.add("msgapp: " + cause.getMessage()));
 
-        bench.peer.close();
-        bench.peer.close();
+        harness.peer.close();
+        harness.peer.close();
 
         assertThat(closed)
                 .containsExactlyInAnyOrder(
@@ -365,9 +367,9 @@ class PeerReceiveTest {
     @Test
     void shouldRejectStreamWhenClosed() {
         List<String> closed = new ArrayList<>();
-        bench.peer.close();
+        harness.peer.close();
 
-        assertThatThrownBy(() -> bench.accept(StreamType.MESSAGE, cause -> closed.add("closed")))
+        assertThatThrownBy(() -> harness.accept(StreamType.MESSAGE, cause -> closed.add("closed")))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessage("peer 2 has been removed");
         assertThat(closed).as("stream must stay open for the error response").isEmpty();
@@ -376,16 +378,16 @@ class PeerReceiveTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldDeliverUnknownMessageTypeOnlyWhenEnabled(boolean enabled) throws Exception {
-        PeerBench bench = new PeerBench(config -> config.unknownTypes(enabled), false);
-        Peer peer = bench.peer;
+        PeerHarness harness = new PeerHarness(config -> config.unknownTypes(enabled), false);
+        Peer peer = harness.peer;
         StreamReceiver receiver = peer.inbound(StreamType.MESSAGE)
-                .accept(peer.inbox().recipient(), new ScriptedInbound(), PeerBench.MAX_SILENCE);
+                .accept(peer.inbox().recipient(), new ScriptedInbound(), PeerHarness.MAX_SILENCE);
         // Message type 99 is undefined.
         Message unknown = Message.parseFrom(new byte[] {0x08, 99});
 
         receiver.receive(frames(unknown, heartbeat(1)));
 
-        assertThat(bench.raft.processed()).hasSize(enabled ? 2 : 1).endsWith(fromPeer(heartbeat(1)));
+        assertThat(harness.raft.processed()).hasSize(enabled ? 2 : 1).endsWith(fromPeer(heartbeat(1)));
         assertThat(receiver.delivered()).isEqualTo(enabled ? 2 : 1);
         assertThat(receiver.rejected()).isEqualTo(enabled ? 0 : 1);
         assertThat(Objects.requireNonNull(peer.status().lanes().get(Lane.MESSAGE))

@@ -4,8 +4,8 @@ import static dev.rafthttp.fixture.TestMessages.app;
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static dev.rafthttp.fixture.TestMessages.proposal;
 import static dev.rafthttp.fixture.TestMessages.snapshot;
-import static dev.rafthttp.internal.peer.PeerBench.ID;
-import static dev.rafthttp.internal.peer.PeerBench.writtenTo;
+import static dev.rafthttp.internal.peer.PeerHarness.ID;
+import static dev.rafthttp.internal.peer.PeerHarness.writtenTo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
@@ -36,27 +36,27 @@ import org.junit.jupiter.api.Timeout;
 
 /** Tests lane selection and drops for outbound messages. */
 class PeerSendTest {
-    private final PeerBench bench = new PeerBench();
+    private final PeerHarness harness = new PeerHarness();
     private final ScriptedSink msgApp = new ScriptedSink();
     private final ScriptedSink message = new ScriptedSink();
 
     @Test
     @Timeout(20)
     void shouldNeitherBlockNorThrowWhenAllLanesAreStalled() {
-        bench.attach(StreamType.MSGAPP, msgApp.completeManually());
-        bench.attach(StreamType.MESSAGE, message.completeManually());
+        harness.attach(StreamType.MSGAPP, msgApp.completeManually());
+        harness.attach(StreamType.MESSAGE, message.completeManually());
 
         for (int i = 0; i < 10_000; i++) {
-            bench.peer.send(Envelope.of(app(i)));
-            bench.peer.send(Envelope.of(heartbeat(i)));
-            bench.peer.send(Envelope.of(proposal(i)));
-            bench.peer.send(Envelope.of(snapshot(i)));
+            harness.peer.send(Envelope.of(app(i)));
+            harness.peer.send(Envelope.of(heartbeat(i)));
+            harness.peer.send(Envelope.of(proposal(i)));
+            harness.peer.send(Envelope.of(snapshot(i)));
         }
 
         long queued = 0;
         long dropped = 0;
         long sent = 0;
-        for (LaneStatus lane : bench.peer.status().lanes().values()) {
+        for (LaneStatus lane : harness.peer.status().lanes().values()) {
             queued += lane.queuedMessages();
             sent += lane.sent();
             dropped +=
@@ -69,30 +69,30 @@ class PeerSendTest {
 
     @Test
     void shouldRouteByMessageTypeWhenBothLanesAreAttached() {
-        bench.attach(StreamType.MSGAPP, msgApp);
-        bench.attach(StreamType.MESSAGE, message);
+        harness.attach(StreamType.MSGAPP, msgApp);
+        harness.attach(StreamType.MESSAGE, message);
 
-        bench.send(app(1), heartbeat(1), proposal(1));
+        harness.send(app(1), heartbeat(1), proposal(1));
 
         assertThat(writtenTo(message)).containsExactly("MsgHeartbeat 1", "MsgProp 1");
-        assertThat(bench.status(Lane.MSGAPP).sent()).isEqualTo(1);
-        assertThat(bench.status(Lane.MESSAGE).sent()).isEqualTo(2);
-        assertThat(bench.posted()).isEmpty();
+        assertThat(harness.status(Lane.MSGAPP).sent()).isEqualTo(1);
+        assertThat(harness.status(Lane.MESSAGE).sent()).isEqualTo(2);
+        assertThat(harness.posted()).isEmpty();
     }
 
     @Test
     void shouldAlwaysSendMsgSnapOverPipeline() {
-        bench.attach(StreamType.MSGAPP, msgApp);
-        bench.attach(StreamType.MESSAGE, message);
+        harness.attach(StreamType.MSGAPP, msgApp);
+        harness.attach(StreamType.MESSAGE, message);
 
-        bench.send(snapshot(7));
+        harness.send(snapshot(7));
 
-        assertThat(bench.posted()).containsExactly("MsgSnap 7");
+        assertThat(harness.posted()).containsExactly("MsgSnap 7");
     }
 
     @Test
     void shouldFallBackToMessageLaneInEtcdDialectUnlessMsgAppIsLarge() {
-        PeerBench etcd = new PeerBench(builder -> builder, Dialect.ETCD, false);
+        PeerHarness etcd = new PeerHarness(builder -> builder, Dialect.ETCD, false);
         etcd.attach(StreamType.MESSAGE, message);
 
         etcd.send(app(1, 60 << 10), app(2, 1 << 20), heartbeat(1));
@@ -103,16 +103,16 @@ class PeerSendTest {
 
     @Test
     void shouldPostEverythingWhenBothLanesAreDetached() {
-        bench.failDials();
+        harness.failDials();
 
-        bench.send(app(1), heartbeat(1), proposal(1));
+        harness.send(app(1), heartbeat(1), proposal(1));
 
-        assertThat(bench.posted()).containsExactly("MsgApp 1", "MsgHeartbeat 1", "MsgProp 1");
+        assertThat(harness.posted()).containsExactly("MsgApp 1", "MsgHeartbeat 1", "MsgProp 1");
     }
 
     @Test
     void shouldPostAllMessagesToRemote() {
-        PeerBench remote = new PeerBench(builder -> builder, true);
+        PeerHarness remote = new PeerHarness(builder -> builder, true);
 
         remote.send(app(1), heartbeat(1));
 
@@ -122,22 +122,22 @@ class PeerSendTest {
 
     @Test
     void shouldQueueMessagesWhileDialing() {
-        bench.send(app(1), heartbeat(1));
-        assertThat(bench.posted()).isEmpty();
+        harness.send(app(1), heartbeat(1));
+        assertThat(harness.posted()).isEmpty();
 
-        bench.attach(StreamType.MESSAGE, message);
+        harness.attach(StreamType.MESSAGE, message);
 
         assertThat(writtenTo(message)).containsExactly("MsgHeartbeat 1");
-        assertThat(bench.status(Lane.MSGAPP).queuedMessages()).isEqualTo(1);
+        assertThat(harness.status(Lane.MSGAPP).queuedMessages()).isEqualTo(1);
     }
 
     @Test
     void shouldSendHeartbeatsBeforeBulkMessages() {
-        bench.attach(StreamType.MESSAGE, message.completeManually());
-        bench.send(heartbeat(0), proposal(1), proposal(2), proposal(3), heartbeat(4), heartbeat(5));
+        harness.attach(StreamType.MESSAGE, message.completeManually());
+        harness.send(heartbeat(0), proposal(1), proposal(2), proposal(3), heartbeat(4), heartbeat(5));
 
         message.completeAtOnce().succeed();
-        bench.settle();
+        harness.settle();
 
         assertThat(writtenTo(message))
                 .containsExactly(
@@ -146,37 +146,37 @@ class PeerSendTest {
 
     @Test
     void shouldAcceptHeartbeatsWhenProposalsFillQueue() {
-        bench.attach(StreamType.MESSAGE, message.completeManually());
+        harness.attach(StreamType.MESSAGE, message.completeManually());
         for (int i = 0; i < 5000; i++) {
-            bench.peer.send(Envelope.of(proposal(i)));
+            harness.peer.send(Envelope.of(proposal(i)));
         }
 
-        bench.send(heartbeat(1));
+        harness.send(heartbeat(1));
 
-        assertThat(bench.status(Lane.MESSAGE).dropped()).containsOnlyKeys(DropReason.QUEUE_FULL);
-        assertThat(bench.metrics.count("dropped", Lane.MESSAGE, MessageType.MsgProp, DropReason.QUEUE_FULL))
+        assertThat(harness.status(Lane.MESSAGE).dropped()).containsOnlyKeys(DropReason.QUEUE_FULL);
+        assertThat(harness.metrics.count("dropped", Lane.MESSAGE, MessageType.MsgProp, DropReason.QUEUE_FULL))
                 .isPositive();
-        assertThat(bench.metrics.count("dropped", Lane.MESSAGE, MessageType.MsgHeartbeat, DropReason.QUEUE_FULL))
+        assertThat(harness.metrics.count("dropped", Lane.MESSAGE, MessageType.MsgHeartbeat, DropReason.QUEUE_FULL))
                 .isZero();
     }
 
     @Test
     void shouldDropMessagesWhenQueueIsFull() {
-        bench.attach(StreamType.MSGAPP, msgApp.completeManually());
-        bench.send(app(0));
+        harness.attach(StreamType.MSGAPP, msgApp.completeManually());
+        harness.send(app(0));
         for (int i = 1; i <= 5000; i++) {
-            bench.peer.send(Envelope.of(app(i)));
+            harness.peer.send(Envelope.of(app(i)));
         }
 
-        assertThat(bench.status(Lane.MSGAPP).queuedMessages()).isEqualTo(4096);
-        assertThat(bench.status(Lane.MSGAPP).dropped()).containsExactly(entry(DropReason.QUEUE_FULL, 904L));
-        assertThat(bench.metrics.count("dropped", Lane.MSGAPP, MessageType.MsgApp, DropReason.QUEUE_FULL))
+        assertThat(harness.status(Lane.MSGAPP).queuedMessages()).isEqualTo(4096);
+        assertThat(harness.status(Lane.MSGAPP).dropped()).containsExactly(entry(DropReason.QUEUE_FULL, 904L));
+        assertThat(harness.metrics.count("dropped", Lane.MSGAPP, MessageType.MsgApp, DropReason.QUEUE_FULL))
                 .isEqualTo(904);
     }
 
     @Test
     void shouldDropMessagesWhenMemoryBudgetIsExhausted() {
-        PeerBench small = new PeerBench(builder -> builder.queue(4096, 8 << 20), false);
+        PeerHarness small = new PeerHarness(builder -> builder.queue(4096, 8 << 20), false);
         small.attach(StreamType.MSGAPP, msgApp.completeManually());
         Message mebibyte = app(0, 1 << 20);
         small.send(mebibyte);
@@ -190,62 +190,62 @@ class PeerSendTest {
 
     @Test
     void shouldDropMessagesWhenPipelineIsFull() {
-        bench.failDials();
+        harness.failDials();
         for (int i = 0; i < 100; i++) {
-            bench.peer.send(Envelope.of(heartbeat(i)));
+            harness.peer.send(Envelope.of(heartbeat(i)));
         }
 
-        assertThat(bench.status(Lane.PIPELINE).sent()).isEqualTo(4);
-        assertThat(bench.status(Lane.PIPELINE).queuedMessages()).isEqualTo(64);
-        assertThat(bench.status(Lane.PIPELINE).dropped()).containsExactly(entry(DropReason.NO_ROUTE, 32L));
+        assertThat(harness.status(Lane.PIPELINE).sent()).isEqualTo(4);
+        assertThat(harness.status(Lane.PIPELINE).queuedMessages()).isEqualTo(64);
+        assertThat(harness.status(Lane.PIPELINE).dropped()).containsExactly(entry(DropReason.NO_ROUTE, 32L));
     }
 
     @Test
     void shouldApplyPeerSizeLimitToPosts() {
-        bench.failDials();
-        bench.peer.limitsAnnounced(new StreamLimits(1 << 10, 16));
+        harness.failDials();
+        harness.peer.limitsAnnounced(new StreamLimits(1 << 10, 16));
 
-        bench.send(proposal(1, 2 << 10), proposal(2, 500));
+        harness.send(proposal(1, 2 << 10), proposal(2, 500));
 
-        assertThat(bench.status(Lane.PIPELINE).sent()).isOne();
-        assertThat(bench.status(Lane.PIPELINE).dropped()).containsExactly(entry(DropReason.TOO_LARGE, 1L));
+        assertThat(harness.status(Lane.PIPELINE).sent()).isOne();
+        assertThat(harness.status(Lane.PIPELINE).dropped()).containsExactly(entry(DropReason.TOO_LARGE, 1L));
     }
 
     @Test
     void shouldDropQueuedMessagesWhenDialFails() {
-        bench.send(heartbeat(1), heartbeat(2));
+        harness.send(heartbeat(1), heartbeat(2));
 
-        bench.peer.dialFailed(
-                StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"), false);
-        bench.settle();
+        harness.peer.dialFailed(
+                StreamType.MESSAGE, PeerHarness.URL, new PeerUnreachableException("connection refused"), false);
+        harness.settle();
 
-        assertThat(bench.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.STREAM_LOST, 2L));
-        assertThat(bench.raft.unreachable()).containsExactly(ID);
+        assertThat(harness.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.STREAM_LOST, 2L));
+        assertThat(harness.raft.unreachable()).containsExactly(ID);
     }
 
     @Test
     void shouldRecordLastFailurePerLane() {
-        assertThat(bench.status(Lane.MESSAGE).lastFailure()).isEmpty();
+        assertThat(harness.status(Lane.MESSAGE).lastFailure()).isEmpty();
 
-        bench.peer.dialFailed(
-                StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"), false);
-        Instant dialFailedAt = bench.fixture.scheduler.now();
-        assertThat(bench.status(Lane.MESSAGE).lastFailure())
+        harness.peer.dialFailed(
+                StreamType.MESSAGE, PeerHarness.URL, new PeerUnreachableException("connection refused"), false);
+        Instant dialFailedAt = harness.fixture.scheduler.now();
+        assertThat(harness.status(Lane.MESSAGE).lastFailure())
                 .contains(new LaneFailure(dialFailedAt, "connection refused"));
-        assertThat(bench.status(Lane.MSGAPP).lastFailure()).isEmpty();
+        assertThat(harness.status(Lane.MSGAPP).lastFailure()).isEmpty();
 
-        OutboundStream stream = bench.attach(StreamType.MESSAGE, message);
-        bench.fixture.scheduler.advance(Duration.ofSeconds(1));
-        Instant reset = bench.fixture.scheduler.now();
+        OutboundStream stream = harness.attach(StreamType.MESSAGE, message);
+        harness.fixture.scheduler.advance(Duration.ofSeconds(1));
+        Instant reset = harness.fixture.scheduler.now();
         stream.close(new PeerUnreachableException("connection reset"));
-        bench.settle();
-        assertThat(bench.status(Lane.MESSAGE).lastFailure()).contains(new LaneFailure(reset, "connection reset"));
+        harness.settle();
+        assertThat(harness.status(Lane.MESSAGE).lastFailure()).contains(new LaneFailure(reset, "connection reset"));
 
-        bench.failDials();
-        bench.send(heartbeat(1));
-        bench.poster.outcome(0).failed(new IOException());
-        bench.settle();
-        assertThat(bench.status(Lane.PIPELINE).lastFailure().orElseThrow().reason())
+        harness.failDials();
+        harness.send(heartbeat(1));
+        harness.poster.outcome(0).failed(new IOException());
+        harness.settle();
+        assertThat(harness.status(Lane.PIPELINE).lastFailure().orElseThrow().reason())
                 .startsWith("unexpected IOException at ");
     }
 
@@ -254,95 +254,95 @@ class PeerSendTest {
 
     @Test
     void shouldReportUnreachableOnceWhenManyMessagesAreDropped() {
-        bench.failDials();
+        harness.failDials();
         for (int i = 0; i < 1000; i++) {
-            bench.peer.send(Envelope.of(heartbeat(i)));
+            harness.peer.send(Envelope.of(heartbeat(i)));
         }
-        bench.settle();
+        harness.settle();
 
-        assertThat(bench.raft.unreachable()).containsExactly(ID);
-        assertThat(bench.metrics.count("unreachable")).isEqualTo(1);
+        assertThat(harness.raft.unreachable()).containsExactly(ID);
+        assertThat(harness.metrics.count("unreachable")).isEqualTo(1);
     }
 
     @Test
     void shouldReportUnreachableOncePerSecondWhenPipelineOverflows() {
-        bench.failDials();
+        harness.failDials();
         for (int i = 0; i < 68; i++) {
-            bench.peer.send(Envelope.of(heartbeat(i)));
+            harness.peer.send(Envelope.of(heartbeat(i)));
         }
         for (int millis = 0; millis < 2500; millis += 10) {
-            bench.poster.outcome(millis / 10).delivered();
-            bench.peer.send(Envelope.of(heartbeat(1)));
-            bench.peer.send(Envelope.of(heartbeat(2)));
-            bench.fixture.scheduler.advance(Duration.ofMillis(10));
+            harness.poster.outcome(millis / 10).delivered();
+            harness.peer.send(Envelope.of(heartbeat(1)));
+            harness.peer.send(Envelope.of(heartbeat(2)));
+            harness.fixture.scheduler.advance(Duration.ofMillis(10));
         }
-        bench.settle();
+        harness.settle();
 
-        assertThat(bench.raft.unreachable()).hasSize(3);
+        assertThat(harness.raft.unreachable()).hasSize(3);
     }
 
     @Test
     void shouldReportUnreachableForEachFailureType() {
-        bench.peer.dialFailed(
-                StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"), false);
-        bench.settle();
-        assertThat(bench.raft.unreachable()).hasSize(1);
+        harness.peer.dialFailed(
+                StreamType.MESSAGE, PeerHarness.URL, new PeerUnreachableException("connection refused"), false);
+        harness.settle();
+        assertThat(harness.raft.unreachable()).hasSize(1);
 
-        bench.fixture.scheduler.advance(Duration.ofSeconds(1));
-        OutboundStream stream = bench.attach(StreamType.MESSAGE, message);
+        harness.fixture.scheduler.advance(Duration.ofSeconds(1));
+        OutboundStream stream = harness.attach(StreamType.MESSAGE, message);
         stream.close(new PeerUnreachableException("connection reset"));
-        bench.settle();
-        assertThat(bench.raft.unreachable()).hasSize(2);
+        harness.settle();
+        assertThat(harness.raft.unreachable()).hasSize(2);
 
-        bench.fixture.scheduler.advance(Duration.ofSeconds(1));
-        bench.peer.dialFailed(
-                StreamType.MESSAGE, PeerBench.URL, new PeerUnreachableException("connection refused"), false);
-        bench.settle();
-        assertThat(bench.raft.unreachable()).hasSize(2);
-        bench.send(heartbeat(1));
-        bench.poster.outcome(0).failed(new IOException("connection refused"));
-        bench.settle();
-        assertThat(bench.raft.unreachable()).hasSize(3);
+        harness.fixture.scheduler.advance(Duration.ofSeconds(1));
+        harness.peer.dialFailed(
+                StreamType.MESSAGE, PeerHarness.URL, new PeerUnreachableException("connection refused"), false);
+        harness.settle();
+        assertThat(harness.raft.unreachable()).hasSize(2);
+        harness.send(heartbeat(1));
+        harness.poster.outcome(0).failed(new IOException("connection refused"));
+        harness.settle();
+        assertThat(harness.raft.unreachable()).hasSize(3);
     }
 
     @Test
     void shouldReportSnapshotSuccessWhenDelivered() {
-        bench.send(snapshot(1));
-        bench.poster.outcome(0).delivered();
+        harness.send(snapshot(1));
+        harness.poster.outcome(0).delivered();
 
         assertSnapshots(SnapshotStatus.FINISH);
     }
 
     @Test
     void shouldReportSnapshotFailureWhenRejected() {
-        bench.send(snapshot(1));
-        bench.poster.outcome(0).rejected(new PeerUnreachableException("500"));
+        harness.send(snapshot(1));
+        harness.poster.outcome(0).rejected(new PeerUnreachableException("500"));
 
         assertSnapshots(SnapshotStatus.FAILURE);
     }
 
     @Test
     void shouldReportSnapshotFailureWhenPostFails() {
-        bench.send(snapshot(1));
-        bench.poster.outcome(0).failed(new IOException("connection reset"));
+        harness.send(snapshot(1));
+        harness.poster.outcome(0).failed(new IOException("connection reset"));
 
         assertSnapshots(SnapshotStatus.FAILURE);
     }
 
     @Test
     void shouldReportSnapshotFailureWhenPipelineIsFull() {
-        bench.failDials();
+        harness.failDials();
         for (int i = 0; i < 68; i++) {
-            bench.send(proposal(i));
+            harness.send(proposal(i));
         }
-        bench.send(snapshot(1));
+        harness.send(snapshot(1));
 
         assertSnapshots(SnapshotStatus.FAILURE);
     }
 
     @Test
     void shouldReportFailureForEachDroppedSnapshot() {
-        PeerBench small = new PeerBench(builder -> builder.maxMessageBytes(1 << 10), false);
+        PeerHarness small = new PeerHarness(builder -> builder.maxMessageBytes(1 << 10), false);
         Message large = snapshot(1).toBuilder()
                 .setSnapshot(snapshot(1).getSnapshot().toBuilder()
                         .setData(proposal(1, 2 << 10).getEntries(0).getData()))
@@ -364,28 +364,28 @@ class PeerSendTest {
     @Test
     void shouldReportQueuedAndInFlightSnapshotsOnceWhenClosed() {
         for (int i = 1; i <= 6; i++) {
-            bench.send(snapshot(i));
+            harness.send(snapshot(i));
         }
 
-        bench.peer.close();
-        bench.settle();
-        assertThat(bench.raft.snapshots()).hasSize(3);
+        harness.peer.close();
+        harness.settle();
+        assertThat(harness.raft.snapshots()).hasSize(3);
         for (int i = 0; i < 3; i++) {
-            bench.poster.outcome(i).failed(new IOException("closed"));
+            harness.poster.outcome(i).failed(new IOException("closed"));
         }
-        bench.settle();
+        harness.settle();
 
-        assertThat(bench.raft.snapshots()).hasSize(6);
+        assertThat(harness.raft.snapshots()).hasSize(6);
     }
 
     private void assertSnapshots(SnapshotStatus... statuses) {
-        bench.settle();
-        assertThat(bench.raft.snapshots()).extracting(SnapshotReport::status).containsExactly(statuses);
+        harness.settle();
+        assertThat(harness.raft.snapshots()).extracting(SnapshotReport::status).containsExactly(statuses);
     }
 
     @Test
     void shouldRateLimitDropLogAndCountSuppressedLines() {
-        PeerBench small = new PeerBench(builder -> builder.maxMessageBytes(1 << 20), false);
+        PeerHarness small = new PeerHarness(builder -> builder.maxMessageBytes(1 << 20), false);
         try (LogLines lines = LogLines.named("dev.rafthttp.internal.health.PeerLog")) {
             for (int i = 0; i < 1000; i++) {
                 small.peer.send(Envelope.of(proposal(i, 2 << 20)));
@@ -406,7 +406,7 @@ class PeerSendTest {
 
     @Test
     void shouldAttributeDropsToIntendedLane() {
-        PeerBench small = new PeerBench(builder -> builder.maxMessageBytes(1 << 20), false);
+        PeerHarness small = new PeerHarness(builder -> builder.maxMessageBytes(1 << 20), false);
         small.send(app(2, 2 << 20), proposal(2, 2 << 20));
         small.peer.close();
         small.send(app(3), heartbeat(3), snapshot(3));
@@ -419,43 +419,43 @@ class PeerSendTest {
 
     @Test
     void shouldDropSilentlyWhenClosed() {
-        bench.attach(StreamType.MESSAGE, message.completeManually());
-        bench.send(heartbeat(1), heartbeat(2));
+        harness.attach(StreamType.MESSAGE, message.completeManually());
+        harness.send(heartbeat(1), heartbeat(2));
         try (LogLines lines = LogLines.named("dev.rafthttp.internal.health.PeerLog")) {
-            bench.peer.close();
-            bench.send(heartbeat(3));
-            bench.settle();
+            harness.peer.close();
+            harness.send(heartbeat(3));
+            harness.settle();
 
             assertThat(lines.warnings()).isEmpty();
         }
-        assertThat(bench.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.CLOSED, 2L));
-        assertThat(bench.status(Lane.MESSAGE).inDoubt()).isEqualTo(1);
-        assertThat(bench.raft.unreachable()).isEmpty();
+        assertThat(harness.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.CLOSED, 2L));
+        assertThat(harness.status(Lane.MESSAGE).inDoubt()).isEqualTo(1);
+        assertThat(harness.raft.unreachable()).isEmpty();
     }
 
     @Test
     void shouldNotReportUnreachableWhenPostFailsAfterClose() {
-        bench.failDials();
-        bench.send(heartbeat(1), heartbeat(2));
-        bench.peer.close();
+        harness.failDials();
+        harness.send(heartbeat(1), heartbeat(2));
+        harness.peer.close();
 
-        bench.poster.outcome(0).rejected(new PeerUnreachableException("500"));
-        bench.poster.outcome(1).failed(new IOException("closed"));
-        bench.settle();
+        harness.poster.outcome(0).rejected(new PeerUnreachableException("500"));
+        harness.poster.outcome(1).failed(new IOException("closed"));
+        harness.settle();
 
-        assertThat(bench.raft.unreachable()).isEmpty();
-        assertThat(bench.peer.activeSince()).isEmpty();
+        assertThat(harness.raft.unreachable()).isEmpty();
+        assertThat(harness.peer.activeSince()).isEmpty();
     }
 
     @Test
     void shouldReportRemovalFromPostResponse() {
-        bench.failDials();
+        harness.failDials();
         RemovedMemberException removed = new RemovedMemberException(MemberId.parse("2"), "member 1 was removed");
-        bench.poster.endAtOnce(outcome -> outcome.rejected(removed));
+        harness.poster.endAtOnce(outcome -> outcome.rejected(removed));
 
-        bench.send(heartbeat(1));
-        bench.settle();
+        harness.send(heartbeat(1));
+        harness.settle();
 
-        assertThat(bench.raft.removals()).containsExactly(removed);
+        assertThat(harness.raft.removals()).containsExactly(removed);
     }
 }

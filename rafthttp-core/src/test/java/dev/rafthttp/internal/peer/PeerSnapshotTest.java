@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.peer;
 
-import static dev.rafthttp.internal.peer.PeerBench.ID;
+import static dev.rafthttp.internal.peer.PeerHarness.ID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -34,33 +34,34 @@ class PeerSnapshotTest {
     private static final Message SNAPSHOT = TestMessages.snapshot(7);
     private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
 
-    private final PeerBench bench = new PeerBench(builder -> builder.maxMessageBytes(1 << 10), false);
+    private final PeerHarness harness = new PeerHarness(builder -> builder.maxMessageBytes(1 << 10), false);
 
     @Test
     void shouldReportSuccessOnceWhenDelivered() {
-        SnapshotDelivery delivery = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
+        SnapshotDelivery delivery = SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, 0, 0);
         delivery.wrote(1000);
         delivery.wrote(24);
-        assertThat(bench.raft.snapshots()).isEmpty();
+        assertThat(harness.raft.snapshots()).isEmpty();
 
         delivery.delivered();
         delivery.delivered();
         delivery.failed(RESET);
-        bench.settle();
+        harness.settle();
 
-        assertThat(delivery.url()).isEqualTo(PeerBench.URL);
-        assertThat(bench.raft.snapshots()).containsExactly(FINISH);
-        assertThat(bench.raft.unreachable()).isEmpty();
-        assertThat(bench.peer.activeSince()).isPresent();
-        assertThat(bench.metrics.count("snapshotBytes", Direction.OUTBOUND)).isEqualTo(1024);
-        assertThat(bench.metrics.count("snapshotFailures", Direction.OUTBOUND)).isZero();
+        assertThat(delivery.url()).isEqualTo(PeerHarness.URL);
+        assertThat(harness.raft.snapshots()).containsExactly(FINISH);
+        assertThat(harness.raft.unreachable()).isEmpty();
+        assertThat(harness.peer.activeSince()).isPresent();
+        assertThat(harness.metrics.count("snapshotBytes", Direction.OUTBOUND)).isEqualTo(1024);
+        assertThat(harness.metrics.count("snapshotFailures", Direction.OUTBOUND))
+                .isZero();
     }
 
     @Test
     void shouldFailGroupSnapshotsWhileTooManyAreUnacknowledged() {
         long memoryBytes = 1 << 20;
         long limit = new MemoryBudget(memoryBytes).maxTrackedGroups();
-        PeerBench small = new PeerBench(
+        PeerHarness small = new PeerHarness(
                 builder -> builder.groups(true).maxMessageBytes(1 << 10).queue(4096, memoryBytes), false);
         Extensions groups = new Extensions(true, false, true, false, Optional.empty(), Optional.empty());
         small.peer.attach(StreamType.MSGAPP, new ScriptedSink().completeAtOnce(), groups, null);
@@ -79,62 +80,63 @@ class PeerSnapshotTest {
     @Test
     void shouldCountEveryOutcomeOnPipelineLane() {
         PeerUnreachableException rejection = new PeerUnreachableException("disk full");
-        SnapshotDelivery delivered = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
+        SnapshotDelivery delivered = SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, 0, 0);
         delivered.begun();
         delivered.begun();
         delivered.delivered();
-        SnapshotDelivery rejected = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
+        SnapshotDelivery rejected = SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, 0, 0);
         rejected.begun();
         rejected.rejected(rejection);
-        SnapshotDelivery broken = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
+        SnapshotDelivery broken = SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, 0, 0);
         broken.begun();
         broken.failed(RESET);
-        SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0).failed(RESET);
-        bench.settle();
+        SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, 0, 0).failed(RESET);
+        harness.settle();
 
-        LaneStatus pipeline = bench.status(Lane.PIPELINE);
+        LaneStatus pipeline = harness.status(Lane.PIPELINE);
         assertThat(pipeline.sent()).isEqualTo(3);
         assertThat(pipeline.delivered()).isEqualTo(1);
         assertThat(pipeline.inDoubt()).isEqualTo(1);
         assertThat(pipeline.dropped()).isEqualTo(Map.of(DropReason.REFUSED, 1L, DropReason.UNREACHABLE, 1L));
-        assertThat(bench.metrics.count("sent", Lane.PIPELINE, MessageType.MsgSnap))
+        assertThat(harness.metrics.count("sent", Lane.PIPELINE, MessageType.MsgSnap))
                 .isEqualTo(3);
-        assertThat(bench.metrics.count("inDoubt", Lane.PIPELINE)).isEqualTo(1);
-        assertThat(bench.raft.snapshots()).containsExactly(FINISH, FAILURE, FAILURE, FAILURE);
+        assertThat(harness.metrics.count("inDoubt", Lane.PIPELINE)).isEqualTo(1);
+        assertThat(harness.raft.snapshots()).containsExactly(FINISH, FAILURE, FAILURE, FAILURE);
     }
 
     @Test
     void shouldReportFailureAndUnreachableOnceWhenTransferFails() {
-        SnapshotDelivery delivery = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
+        SnapshotDelivery delivery = SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, 0, 0);
 
         delivery.failed(RESET);
         delivery.failed(RESET);
         delivery.delivered();
-        bench.settle();
+        harness.settle();
 
-        assertThat(bench.raft.snapshots()).containsExactly(FAILURE);
-        assertThat(bench.raft.unreachable()).containsExactly(ID);
-        assertThat(bench.raft.removals()).isEmpty();
-        assertThat(bench.metrics.count("snapshotBytes", Direction.OUTBOUND)).isZero();
-        assertThat(bench.metrics.count("snapshotFailures", Direction.OUTBOUND)).isEqualTo(1);
+        assertThat(harness.raft.snapshots()).containsExactly(FAILURE);
+        assertThat(harness.raft.unreachable()).containsExactly(ID);
+        assertThat(harness.raft.removals()).isEmpty();
+        assertThat(harness.metrics.count("snapshotBytes", Direction.OUTBOUND)).isZero();
+        assertThat(harness.metrics.count("snapshotFailures", Direction.OUTBOUND))
+                .isEqualTo(1);
     }
 
     @Test
     void shouldReportRemovalFromSnapshotResponse() {
         RemovedMemberException removed = new RemovedMemberException(MemberId.parse("2"), "removed");
 
-        SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0).rejected(removed);
-        bench.settle();
+        SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, 0, 0).rejected(removed);
+        harness.settle();
 
-        assertThat(bench.raft.removals()).containsExactly(removed);
-        assertThat(bench.raft.snapshots()).containsExactly(FAILURE);
+        assertThat(harness.raft.removals()).containsExactly(removed);
+        assertThat(harness.raft.snapshots()).containsExactly(FAILURE);
     }
 
     @Test
     void shouldReportFailureWhenPeerIsRemoved() {
-        bench.peer.close();
+        harness.peer.close();
 
-        assertThatThrownBy(() -> SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0))
+        assertThatThrownBy(() -> SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, 0, 0))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessage("cannot send snapshot to peer 2: it has been removed or closed");
 
@@ -147,7 +149,7 @@ class PeerSnapshotTest {
                 .setContext(ByteString.copyFrom(new byte[1 << 10]))
                 .build();
 
-        assertThatThrownBy(() -> SnapshotDelivery.begin(bench.peer, 0, large, 0, 0))
+        assertThatThrownBy(() -> SnapshotDelivery.begin(harness.peer, 0, large, 0, 0))
                 .isInstanceOf(FrameTooLargeException.class)
                 .hasMessage("cannot send snapshot to peer 2: message of " + large.getSerializedSize()
                         + " bytes (excluding data) exceeds the limit of 1024 bytes");
@@ -157,9 +159,9 @@ class PeerSnapshotTest {
 
     @Test
     void shouldReportFailureWhenTooManySnapshotsAreInFlight() {
-        SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, SnapshotDelivery.MAX_PER_GROUP - 1, 0);
+        SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, SnapshotDelivery.MAX_PER_GROUP - 1, 0);
 
-        assertThatThrownBy(() -> SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, SnapshotDelivery.MAX_PER_GROUP, 0))
+        assertThatThrownBy(() -> SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, SnapshotDelivery.MAX_PER_GROUP, 0))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessage("cannot send snapshot to peer 2: limit of 8 concurrent snapshots reached");
 
@@ -167,34 +169,34 @@ class PeerSnapshotTest {
     }
 
     private void assertDropped(DropReason reason) {
-        bench.settle();
-        assertThat(bench.raft.snapshots()).containsExactly(FAILURE);
-        assertThat(bench.status(Lane.PIPELINE).dropped()).isEqualTo(Map.of(reason, 1L));
-        assertThat(bench.metrics.count("dropped", Lane.PIPELINE, MessageType.MsgSnap, reason))
+        harness.settle();
+        assertThat(harness.raft.snapshots()).containsExactly(FAILURE);
+        assertThat(harness.status(Lane.PIPELINE).dropped()).isEqualTo(Map.of(reason, 1L));
+        assertThat(harness.metrics.count("dropped", Lane.PIPELINE, MessageType.MsgSnap, reason))
                 .isEqualTo(1);
     }
 
     @Test
     void shouldReportFailureOnceWhenTransferFailsAfterRemoval() {
-        SnapshotDelivery delivery = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
-        bench.peer.close();
+        SnapshotDelivery delivery = SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, 0, 0);
+        harness.peer.close();
 
         delivery.failed(RESET);
-        bench.settle();
+        harness.settle();
 
-        assertThat(bench.raft.snapshots()).containsExactly(FAILURE);
-        assertThat(bench.raft.unreachable()).isEmpty();
+        assertThat(harness.raft.snapshots()).containsExactly(FAILURE);
+        assertThat(harness.raft.unreachable()).isEmpty();
     }
 
     @Test
     void shouldCountInboundSnapshots() {
-        bench.peer.inbox().acceptPost(SNAPSHOT);
-        bench.peer.stats().newSnapshotMeter(Direction.INBOUND, 0, 1, 1).end(true, 5000);
-        bench.peer.inbox().acceptPost(SNAPSHOT);
-        bench.peer.stats().newSnapshotMeter(Direction.INBOUND, 0, 1, 1).end(false, 100);
+        harness.peer.inbox().acceptPost(SNAPSHOT);
+        harness.peer.stats().newSnapshotMeter(Direction.INBOUND, 0, 1, 1).end(true, 5000);
+        harness.peer.inbox().acceptPost(SNAPSHOT);
+        harness.peer.stats().newSnapshotMeter(Direction.INBOUND, 0, 1, 1).end(false, 100);
 
-        assertThat(bench.peer.status().received()).isEqualTo(2);
-        assertThat(bench.metrics.count("snapshotBytes", Direction.INBOUND)).isEqualTo(5000);
-        assertThat(bench.metrics.count("snapshotFailures", Direction.INBOUND)).isEqualTo(1);
+        assertThat(harness.peer.status().received()).isEqualTo(2);
+        assertThat(harness.metrics.count("snapshotBytes", Direction.INBOUND)).isEqualTo(5000);
+        assertThat(harness.metrics.count("snapshotFailures", Direction.INBOUND)).isEqualTo(1);
     }
 }

@@ -32,69 +32,69 @@ class RestartedPeerTest {
     @ParameterizedTest
     @CsvSource({"a, b", "a, a.1", "a,", ", a", ","})
     void shouldDropQueueWhenRestartedReaderReplacesStream(@Nullable String before, @Nullable String after) {
-        PeerBench bench = new PeerBench(builder -> builder, Dialect.ETCD, false);
-        bench.peer.attach(StreamType.MESSAGE, sink(before).completeManually(), false);
-        bench.send(proposal(1), proposal(2));
+        PeerHarness harness = new PeerHarness(builder -> builder, Dialect.ETCD, false);
+        harness.peer.attach(StreamType.MESSAGE, sink(before).completeManually(), false);
+        harness.send(proposal(1), proposal(2));
         ScriptedSink next = sink(after);
 
-        bench.peer.attach(StreamType.MESSAGE, next, false);
-        bench.send(proposal(3));
-        bench.settle();
+        harness.peer.attach(StreamType.MESSAGE, next, false);
+        harness.send(proposal(3));
+        harness.settle();
 
-        assertThat(PeerBench.writtenTo(next)).containsExactly("MsgProp 3");
-        assertThat(bench.status(Lane.MESSAGE).dropped()).isEqualTo(Map.of(DropReason.STREAM_LOST, 1L));
-        assertThat(bench.raft.unreachable()).contains(PeerBench.ID);
+        assertThat(PeerHarness.writtenTo(next)).containsExactly("MsgProp 3");
+        assertThat(harness.status(Lane.MESSAGE).dropped()).isEqualTo(Map.of(DropReason.STREAM_LOST, 1L));
+        assertThat(harness.raft.unreachable()).contains(PeerHarness.ID);
     }
 
     @ParameterizedTest
     @CsvSource({"PUSH, a, a, 1", "PUSH, a, a.1, 0", "PUSH, a, b, 0", "ETCD, a, a, 1", "ETCD, a, b, 0", "ETCD, , , 1"})
     void shouldKeepQueueDuringRenewalUnlessReaderHasRestarted(
             Dialect dialect, @Nullable String before, @Nullable String after, int written) {
-        PeerBench bench = new PeerBench(builder -> builder, dialect, false);
-        OutboundStream old = bench.peer.attach(StreamType.MESSAGE, sink(before), dialect == Dialect.PUSH);
+        PeerHarness harness = new PeerHarness(builder -> builder, dialect, false);
+        OutboundStream old = harness.peer.attach(StreamType.MESSAGE, sink(before), dialect == Dialect.PUSH);
         old.finish();
         old.responseEnded(new IOException("unexpected end"));
-        bench.send(proposal(1));
+        harness.send(proposal(1));
         ScriptedSink next = sink(after);
 
-        bench.peer.attach(StreamType.MESSAGE, next, dialect == Dialect.PUSH);
-        bench.settle();
+        harness.peer.attach(StreamType.MESSAGE, next, dialect == Dialect.PUSH);
+        harness.settle();
 
-        assertThat(PeerBench.writtenTo(next)).hasSize(written);
+        assertThat(PeerHarness.writtenTo(next)).hasSize(written);
     }
 
     @ParameterizedTest
     @EnumSource
     void shouldDropQueuedPostsWhenPeerAnnouncesAnotherIncarnation(Dialect dialect) {
-        PeerBench bench = new PeerBench(builder -> builder, dialect, true);
-        bench.peer.incarnationAnnounced(incarnation("a"));
-        bench.send(proposal(1), proposal(2), proposal(3), proposal(4));
+        PeerHarness harness = new PeerHarness(builder -> builder, dialect, true);
+        harness.peer.incarnationAnnounced(incarnation("a"));
+        harness.send(proposal(1), proposal(2), proposal(3), proposal(4));
 
-        bench.peer.incarnationAnnounced(incarnation("a.1"));
-        bench.poster.outcome(0).rejected(new PeerUnreachableException("outcome unknown"));
-        bench.settle();
+        harness.peer.incarnationAnnounced(incarnation("a.1"));
+        harness.poster.outcome(0).rejected(new PeerUnreachableException("outcome unknown"));
+        harness.settle();
 
-        assertThat(bench.posted()).containsExactly("MsgProp 1", "MsgProp 2", "MsgProp 3");
-        assertThat(bench.status(Lane.PIPELINE).dropped()).containsEntry(DropReason.STREAM_LOST, 1L);
+        assertThat(harness.posted()).containsExactly("MsgProp 1", "MsgProp 2", "MsgProp 3");
+        assertThat(harness.status(Lane.PIPELINE).dropped()).containsEntry(DropReason.STREAM_LOST, 1L);
     }
 
     @Test
     void shouldAddressPostsToRestartedPeerWhenItRequestsStream() {
-        PeerBench bench = new PeerBench(builder -> builder, Dialect.ETCD, false);
-        bench.peer.incarnationAnnounced(incarnation("a"));
+        PeerHarness harness = new PeerHarness(builder -> builder, Dialect.ETCD, false);
+        harness.peer.incarnationAnnounced(incarnation("a"));
 
-        bench.peer.attach(StreamType.MESSAGE, sink("b"), false);
+        harness.peer.attach(StreamType.MESSAGE, sink("b"), false);
 
-        assertThat(bench.peer.incarnation()).hasToString("b");
+        assertThat(harness.peer.incarnation()).hasToString("b");
     }
 
     @Test
     void shouldIgnoreLateResponseFromEarlierNode() {
-        PeerBench bench = new PeerBench();
+        PeerHarness harness = new PeerHarness();
 
-        bench.peer.incarnationAnnounced(incarnation("a.2"));
-        bench.peer.incarnationAnnounced(incarnation("a.1"));
+        harness.peer.incarnationAnnounced(incarnation("a.2"));
+        harness.peer.incarnationAnnounced(incarnation("a.1"));
 
-        assertThat(bench.peer.incarnation()).hasToString("a.2");
+        assertThat(harness.peer.incarnation()).hasToString("a.2");
     }
 }

@@ -60,7 +60,8 @@ class StreamEventsTest {
                 new Random(1),
                 List.of(id -> listener, fixture.metrics),
                 coupler);
-        return new Peer(environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, new ScriptedPoster());
+        return new Peer(
+                environment, PeerHarness.ID, List.of(PeerHarness.URL), Dialect.PUSH, false, new ScriptedPoster());
     }
 
     private StreamReceiver accept() {
@@ -82,7 +83,7 @@ class StreamEventsTest {
         };
         StreamReceiver receiver =
                 peer.inbound(StreamType.MESSAGE).accept(peer.inbox().recipient(), connection, Duration.ofSeconds(3));
-        ByteBuffer frames = PeerBench.frames(heartbeat(1));
+        ByteBuffer frames = PeerHarness.frames(heartbeat(1));
 
         assertThat(receiver.receive(frames)).isFalse();
         assertThat(fixture.raft.processed()).isEmpty();
@@ -97,7 +98,7 @@ class StreamEventsTest {
     @Test
     void shouldFireOpenEventBeforeCloseEvent() {
         StreamReceiver receiver = accept();
-        receiver.receive(PeerBench.frames(heartbeat(1)));
+        receiver.receive(PeerHarness.frames(heartbeat(1)));
         receiver.begin();
         receiver.close(CUT);
 
@@ -117,7 +118,7 @@ class StreamEventsTest {
             }
         };
 
-        assertThatThrownBy(() -> receiver.receive(PeerBench.frames(heartbeat(1))))
+        assertThatThrownBy(() -> receiver.receive(PeerHarness.frames(heartbeat(1))))
                 .hasMessage("the stream has been closed");
 
         assertThat(events).containsExactly("opened", "closed: cut");
@@ -129,7 +130,7 @@ class StreamEventsTest {
         StreamReceiver receiver = accept();
         receiver.close(CUT);
 
-        assertThatThrownBy(() -> receiver.receive(PeerBench.frames(heartbeat(1))))
+        assertThatThrownBy(() -> receiver.receive(PeerHarness.frames(heartbeat(1))))
                 .hasMessage("the stream has been closed");
 
         assertThat(events).containsExactly("closed: cut");

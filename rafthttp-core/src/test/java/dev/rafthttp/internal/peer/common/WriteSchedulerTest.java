@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.peer.common;
 
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
-import static dev.rafthttp.internal.peer.send.WriterBench.assertWritten;
+import static dev.rafthttp.internal.peer.send.WriterHarness.assertWritten;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,8 +15,8 @@ import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.PeerBench;
-import dev.rafthttp.internal.peer.send.WriterBench;
+import dev.rafthttp.internal.peer.PeerHarness;
+import dev.rafthttp.internal.peer.send.WriterHarness;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.ManualExecutor;
 import java.time.Duration;
@@ -80,12 +80,12 @@ class WriteSchedulerTest {
             Peer peer = new Peer(
                     environment,
                     new MemberId(100 + i),
-                    List.of(PeerBench.URL),
+                    List.of(PeerHarness.URL),
                     Dialect.PUSH,
                     false,
                     new ScriptedPoster());
             ScriptedSink sink = new ScriptedSink();
-            WriterBench.attach(peer.writer(StreamType.MESSAGE), sink, new MessageEncoder(), true);
+            WriterHarness.attach(peer.writer(StreamType.MESSAGE), sink, new MessageEncoder(), true);
             fixture.scheduler.advance(Duration.ofMillis(1));
             peers.add(peer);
             sinks.add(sink);

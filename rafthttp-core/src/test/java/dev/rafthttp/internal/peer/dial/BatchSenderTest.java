@@ -9,7 +9,7 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.peer.PeerBench;
+import dev.rafthttp.internal.peer.PeerHarness;
 import dev.rafthttp.internal.peer.common.Acknowledgement;
 import dev.rafthttp.internal.peer.common.Batch;
 import dev.rafthttp.internal.peer.common.Batch.Position;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 class BatchSenderTest {
     private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
 
-    private final PeerBench bench = new PeerBench();
+    private final PeerHarness harness = new PeerHarness();
     private final Queue<Post> inFlight = new ArrayDeque<>();
     private final List<String> events = new ArrayList<>();
 
@@ -38,8 +38,8 @@ class BatchSenderTest {
     private final ByteArrayOutputStream accepted = new ByteArrayOutputStream();
 
     private final BatchSender sender = new BatchSender(
-            bench.fixture.environment(),
-            bench.peer,
+            harness.fixture.environment(),
+            harness.peer,
             StreamType.MESSAGE,
             (batch, outcome) -> {
                 assertThat(inFlight).isEmpty();
@@ -82,7 +82,7 @@ class BatchSenderTest {
     private record Post(Batch batch, BatchSender.Outcome outcome) {}
 
     private Batch next() {
-        bench.settle();
+        harness.settle();
         return inFlight.element().batch;
     }
 
@@ -91,14 +91,14 @@ class BatchSenderTest {
         assertThat(batch.offset()).isEqualTo(accepted.size());
         accepted.writeBytes(batch.body().array());
         inFlight.remove().outcome.responded(new Batch.Response(new Acknowledgement(delivered, 0, 0), isConsumed));
-        bench.pass(1);
+        harness.pass(1);
         return batch;
     }
 
     private void fail(RaftTransportException cause) {
-        bench.settle();
+        harness.settle();
         inFlight.remove().outcome.failed(cause);
-        bench.pass(100);
+        harness.pass(100);
     }
 
     private void open() {
@@ -109,20 +109,20 @@ class BatchSenderTest {
     /** Responds to posts until the sender is idle, and returns the batch sizes. */
     private List<Integer> drain() {
         List<Integer> sizes = new ArrayList<>();
-        for (bench.settle(); !inFlight.isEmpty(); ) {
+        for (harness.settle(); !inFlight.isEmpty(); ) {
             sizes.add(respond(0, true).body().remaining());
         }
         return sizes;
     }
 
     private void assertAccepted(Message... messages) {
-        assertThat(ByteBuffer.wrap(accepted.toByteArray())).isEqualTo(PeerBench.framesAsGiven(messages));
+        assertThat(ByteBuffer.wrap(accepted.toByteArray())).isEqualTo(PeerHarness.framesAsGiven(messages));
     }
 
     @Test
     void shouldBatchMessagesWhilePostIsInFlight() {
         open();
-        bench.send(heartbeat(1), heartbeat(2), heartbeat(3));
+        harness.send(heartbeat(1), heartbeat(2), heartbeat(3));
 
         respond(1, true);
         assertAccepted(heartbeat(1));
@@ -130,15 +130,15 @@ class BatchSenderTest {
 
         assertAccepted(heartbeat(1), heartbeat(2), heartbeat(3));
         assertThat(inFlight).isEmpty();
-        assertThat(bench.status(Lane.MESSAGE).batched()).isTrue();
-        assertThat(bench.status(Lane.MESSAGE).delivered()).isEqualTo(3);
+        assertThat(harness.status(Lane.MESSAGE).batched()).isTrue();
+        assertThat(harness.status(Lane.MESSAGE).delivered()).isEqualTo(3);
     }
 
     @Test
     void shouldGrowBatchesToLimitWhenMessageIsLarge() {
         open();
 
-        bench.send(proposal(1, 4 << 20));
+        harness.send(proposal(1, 4 << 20));
 
         assertThat(Collections.max(drain())).isEqualTo(Protocol.MAX_BATCH_BYTES);
         assertAccepted(proposal(1, 4 << 20));
@@ -147,10 +147,10 @@ class BatchSenderTest {
     @Test
     void shouldShrinkBatchesWhenLinkIsSlow() {
         open();
-        bench.send(proposal(1, 1 << 20));
+        harness.send(proposal(1, 1 << 20));
 
         for (int i = 0; i < 6; i++) {
-            bench.pass(1000);
+            harness.pass(1000);
             respond(0, true);
         }
 
@@ -160,7 +160,7 @@ class BatchSenderTest {
     @Test
     void shouldCapBatchSizeWhenProxyReturns413() {
         open();
-        bench.send(proposal(1, 1 << 20));
+        harness.send(proposal(1, 1 << 20));
 
         while (next().body().remaining() <= 32 << 10) {
             respond(0, true);
@@ -175,7 +175,7 @@ class BatchSenderTest {
     void shouldRetrySameBytesWhenPostFails() {
         open();
         for (int i = 1; i <= 2; i++) {
-            bench.send(heartbeat(i));
+            harness.send(heartbeat(i));
             Batch first = next();
             fail(RESET);
             fail(RESET);
@@ -184,13 +184,13 @@ class BatchSenderTest {
         }
 
         assertThat(events).containsExactly("opened");
-        assertThat(bench.raft.unreachable()).isEmpty();
+        assertThat(harness.raft.unreachable()).isEmpty();
     }
 
     @Test
     void shouldCloseStreamWhenPostFailsFourTimes() {
         open();
-        bench.send(heartbeat(1));
+        harness.send(heartbeat(1));
 
         for (int i = 0; i < 4; i++) {
             fail(RESET);
@@ -198,17 +198,17 @@ class BatchSenderTest {
 
         assertThat(events).containsExactly("opened", "lost");
         assertThat(inFlight).isEmpty();
-        assertThat(bench.status(Lane.MESSAGE).inDoubt()).isOne();
-        assertThat(bench.status(Lane.MESSAGE).batched()).isFalse();
+        assertThat(harness.status(Lane.MESSAGE).inDoubt()).isOne();
+        assertThat(harness.status(Lane.MESSAGE).batched()).isFalse();
     }
 
     @Test
     void shouldCloseStreamWithoutRetryWhenBatchIsRejected() {
         open();
-        bench.send(heartbeat(1));
+        harness.send(heartbeat(1));
 
         inFlight.remove().outcome.rejected(RESET);
-        bench.pass(100);
+        harness.pass(100);
 
         assertThat(events).containsExactly("opened", "lost");
         assertThat(inFlight).isEmpty();
@@ -219,19 +219,19 @@ class BatchSenderTest {
         Message[] messages =
                 LongStream.range(0, 20).mapToObj(i -> proposal(i, 50 << 10)).toArray(Message[]::new);
         open();
-        bench.send(messages);
+        harness.send(messages);
         respond(0, false);
 
         for (int i = 0; i < 5; i++) {
             assertThat(respond(0, false).body().remaining()).isZero();
             int millis = 1;
             for (; inFlight.isEmpty() && millis < 1_000; millis++) {
-                bench.pass(1);
+                harness.pass(1);
             }
             assertThat(millis).as("backoff").isBetween(8 << Math.min(i, 3), 250);
         }
 
-        assertThat(bench.status(Lane.MESSAGE).queuedMessages()).isGreaterThan(12);
+        assertThat(harness.status(Lane.MESSAGE).queuedMessages()).isGreaterThan(12);
         drain();
         assertAccepted(messages);
     }
@@ -239,31 +239,31 @@ class BatchSenderTest {
     @Test
     void shouldDeferLastBatchUnderBackpressure() {
         open();
-        bench.send(heartbeat(1));
+        harness.send(heartbeat(1));
         sender.finish();
-        bench.send(heartbeat(2));
+        harness.send(heartbeat(2));
 
         respond(0, false);
         assertThat(respond(1, true).position()).isEqualTo(Position.MIDDLE);
         assertThat(respond(1, true).position()).isEqualTo(Position.LAST);
 
         assertThat(events).containsExactly("opened", "lost");
-        assertThat(bench.status(Lane.MESSAGE).inDoubt()).isZero();
-        assertThat(bench.status(Lane.MESSAGE).queuedMessages()).isOne();
-        assertThat(bench.raft.unreachable()).isEmpty();
+        assertThat(harness.status(Lane.MESSAGE).inDoubt()).isZero();
+        assertThat(harness.status(Lane.MESSAGE).queuedMessages()).isOne();
+        assertThat(harness.raft.unreachable()).isEmpty();
     }
 
     @Test
     void shouldAbortPostAndNotifyOnceWhenClosed() {
         open();
-        bench.send(heartbeat(1));
+        harness.send(heartbeat(1));
 
         sender.close(RESET);
         sender.close(RESET);
         respond(1, true);
 
         assertThat(events).containsExactly("opened", "aborted", "lost");
-        assertThat(bench.status(Lane.MESSAGE).inDoubt()).isOne();
+        assertThat(harness.status(Lane.MESSAGE).inDoubt()).isOne();
     }
 
     @Test
@@ -284,6 +284,6 @@ class BatchSenderTest {
         respond(0, true);
 
         assertThat(events).containsExactly("aborted", "rejected: peer 2 did not accept the stream within 1000 ms");
-        assertThat(bench.status(Lane.MESSAGE).attached()).isFalse();
+        assertThat(harness.status(Lane.MESSAGE).attached()).isFalse();
     }
 }

@@ -7,7 +7,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestMessages;
-import dev.rafthttp.internal.peer.PeerBench;
+import dev.rafthttp.internal.peer.PeerHarness;
 import dev.rafthttp.raftpb.Message;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -19,15 +19,15 @@ import org.junit.jupiter.api.Test;
 class BatchTest {
     private static final int QUEUE = 16;
 
-    private final PeerBench bench = new PeerBench(builder -> builder.queue(QUEUE, 1 << 20), false);
+    private final PeerHarness harness = new PeerHarness(builder -> builder.queue(QUEUE, 1 << 20), false);
     private final ScriptedSink message = new ScriptedSink().completeAtOnce();
     private final ScriptedSink msgApp = new ScriptedSink().completeAtOnce();
 
     @BeforeEach
     void attach() {
-        bench.attach(StreamType.MESSAGE, message);
-        bench.attach(StreamType.MSGAPP, msgApp);
-        bench.settle();
+        harness.attach(StreamType.MESSAGE, message);
+        harness.attach(StreamType.MSGAPP, msgApp);
+        harness.settle();
     }
 
     @Test
@@ -41,21 +41,22 @@ class BatchTest {
 
         assertThat(message.writes()).hasSize(messageWrites + 1);
         assertThat(msgApp.writes()).hasSize(msgAppWrites + 1);
-        assertThat(PeerBench.writtenTo(message)).isEqualTo(labels(heartbeats(10)));
-        assertThat(bench.status(Lane.MSGAPP).sent()).isEqualTo(10);
+        assertThat(PeerHarness.writtenTo(message)).isEqualTo(labels(heartbeats(10)));
+        assertThat(harness.status(Lane.MSGAPP).sent()).isEqualTo(10);
     }
 
     @Test
     void shouldWriteAllInOrderWhenBatchExceedsQueueCapacity() {
         send(heartbeats(10 * QUEUE));
-        bench.settle();
+        harness.settle();
 
-        assertThat(PeerBench.writtenTo(message)).isEqualTo(labels(heartbeats(10 * QUEUE)));
+        assertThat(PeerHarness.writtenTo(message)).isEqualTo(labels(heartbeats(10 * QUEUE)));
     }
 
     private void send(List<Message> batch) {
-        batch.forEach(each -> assertThat(bench.peer.enqueue(Envelope.of(each))).isTrue());
-        batch.forEach(each -> bench.peer.flush(Envelope.of(each)));
+        batch.forEach(
+                each -> assertThat(harness.peer.enqueue(Envelope.of(each))).isTrue());
+        batch.forEach(each -> harness.peer.flush(Envelope.of(each)));
     }
 
     private static List<Message> heartbeats(int count) {

@@ -7,7 +7,7 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.peer.PeerBench;
+import dev.rafthttp.internal.peer.PeerHarness;
 import dev.rafthttp.internal.peer.common.DialedStream;
 import dev.rafthttp.internal.peer.common.Incarnation;
 import dev.rafthttp.internal.peer.common.UrlPicker;
@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class StreamDialerTest {
     private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
 
-    private final PeerBench bench = new PeerBench();
+    private final PeerHarness harness = new PeerHarness();
     private final LogLines log = LogLines.named("dev.rafthttp");
     private final List<Dial> dials = new ArrayList<>();
     private Connector.@Nullable Certificates certificates;
@@ -60,7 +60,7 @@ class StreamDialerTest {
         }
     };
     private final StreamDialer dialer =
-            new StreamDialer(bench.fixture.environment(), connector, bench.peer, StreamType.MESSAGE);
+            new StreamDialer(harness.fixture.environment(), connector, harness.peer, StreamType.MESSAGE);
 
     /** A dial that remains pending until the test completes it. */
     private final class Dial implements DialedStream {
@@ -113,7 +113,7 @@ class StreamDialerTest {
 
     @BeforeEach
     void start() {
-        bench.peer.mailbox().execute(dialer::start);
+        harness.peer.mailbox().execute(dialer::start);
     }
 
     @AfterEach
@@ -130,7 +130,7 @@ class StreamDialerTest {
         dial.isProxied = isProxied;
         dial.isBlockable = false;
         dial.listener.opened();
-        bench.pass(1);
+        harness.pass(1);
         return dial;
     }
 
@@ -143,7 +143,7 @@ class StreamDialerTest {
     private Dial acknowledge(boolean isProxied, long roundTripMillis) {
         Dial dial = accept(isProxied);
         dial.listener.acknowledged(TimeUnit.MILLISECONDS.toNanos(roundTripMillis));
-        bench.pass(1);
+        harness.pass(1);
         return dial;
     }
 
@@ -161,7 +161,7 @@ class StreamDialerTest {
 
     private URI fallBackToAdvertisedUrl() {
         URI advertised = URI.create("http://moved:2380");
-        bench.peer.urls().advertised(List.of(advertised));
+        harness.peer.urls().advertised(List.of(advertised));
         for (int i = 0; i < UrlPicker.FALLBACK_FAILURES; i++) {
             failDial();
             awaitRedial();
@@ -170,19 +170,19 @@ class StreamDialerTest {
     }
 
     private void poll() {
-        bench.peer.mailbox().execute(() -> {
+        harness.peer.mailbox().execute(() -> {
             dialer.closeIfInvalid();
             dialer.review(0);
         });
-        bench.pass(1);
+        harness.pass(1);
     }
 
     @Test
     void shouldSkipBackoffOncePerIncarnation() {
-        bench.peer.restarts().onStart(dialer::skipBackoff);
+        harness.peer.restarts().onStart(dialer::skipBackoff);
         for (String process : List.of("a", "a", "b", "b")) {
             failDial();
-            bench.peer.restarts().requested(new Incarnation(process, 0));
+            harness.peer.restarts().requested(new Incarnation(process, 0));
         }
 
         assertThat(dials).hasSize(3);
@@ -199,11 +199,11 @@ class StreamDialerTest {
         awaitRedial();
 
         assertThat(stream.isFinished || stream.isClosed).isFalse();
-        assertThat(bench.peer.urls().pick()).isEqualTo(advertised);
+        assertThat(harness.peer.urls().pick()).isEqualTo(advertised);
 
-        assertThat(acknowledge(false, 1).url).isEqualTo(PeerBench.URL);
+        assertThat(acknowledge(false, 1).url).isEqualTo(PeerHarness.URL);
         assertThat(stream.isFinished).isTrue();
-        assertThat(bench.peer.urls().pick()).isEqualTo(PeerBench.URL);
+        assertThat(harness.peer.urls().pick()).isEqualTo(PeerHarness.URL);
     }
 
     @Test
@@ -212,7 +212,7 @@ class StreamDialerTest {
         Dial stream = accept(false);
         awaitRedial();
 
-        assertThat(fallBack().url).isEqualTo(PeerBench.URL);
+        assertThat(fallBack().url).isEqualTo(PeerHarness.URL);
         assertThat(stream.isFinished).isTrue();
     }
 
@@ -226,7 +226,7 @@ class StreamDialerTest {
         }
         Dial stream = last();
         awaitRedial();
-        assertThat(last().url).isEqualTo(PeerBench.URL);
+        assertThat(last().url).isEqualTo(PeerHarness.URL);
         failDial();
 
         certificates = new Connector.Certificates() {};
@@ -242,7 +242,7 @@ class StreamDialerTest {
         awaitRedial();
         Dial successor = accept(true);
 
-        bench.peer.urls().update(List.of(URI.create("http://other:2380")));
+        harness.peer.urls().update(List.of(URI.create("http://other:2380")));
         poll();
         awaitRedial();
 
@@ -267,7 +267,7 @@ class StreamDialerTest {
         PeerUnreachableException cause = new PeerUnreachableException("responded with " + status);
         cause.initCause(new RejectionResponse(status, headers, ""));
         last().listener.rejected(cause);
-        bench.settle();
+        harness.settle();
     }
 
     /** Returns the milliseconds until the next dial. */
@@ -275,37 +275,37 @@ class StreamDialerTest {
         int millis = 0;
         for (int before = dials.size(); dials.size() == before; millis++) {
             assertThat(millis).isLessThan(241_000);
-            bench.pass(1);
+            harness.pass(1);
         }
         return millis;
     }
 
     @Test
     void shouldFallBackToBatchesWhenDialTimesOut() {
-        bench.send(heartbeat(1));
+        harness.send(heartbeat(1));
 
         fallBack();
 
         assertThat(dials).hasSize(2);
-        assertThat(bench.status(Lane.MESSAGE).queuedMessages()).isOne();
-        assertThat(bench.raft.unreachable()).isEmpty();
+        assertThat(harness.status(Lane.MESSAGE).queuedMessages()).isOne();
+        assertThat(harness.raft.unreachable()).isEmpty();
     }
 
     @Test
     void shouldReportStreamFailureOnceWhenBatchesAreUnsupported() {
-        bench.pass(1000);
+        harness.pass(1000);
 
         reject(404, Map.of(Protocol.CLUSTER_ID, List.of("c1")));
         awaitRedial();
 
         assertThat(log.warnings()).containsExactly("timed out; retrying");
-        assertThat(bench.raft.unreachable()).hasSize(1);
+        assertThat(harness.raft.unreachable()).hasSize(1);
         assertThat(last().isBatched).isFalse();
     }
 
     @Test
     void shouldNotFallBackToBatchesWhenDialIsAbandoned() {
-        bench.peer.mailbox().execute(() -> dialer.abandon(RESET));
+        harness.peer.mailbox().execute(() -> dialer.abandon(RESET));
 
         awaitRedial();
 
@@ -315,7 +315,7 @@ class StreamDialerTest {
     @Test
     void shouldSwitchBackToStreamWhenProxyStopsBuffering() {
         Dial batches = fallBack();
-        bench.pass(900_000);
+        harness.pass(900_000);
         assertThat(dials).hasSizeBetween(9, 14);
 
         awaitRedial();
@@ -326,7 +326,7 @@ class StreamDialerTest {
         assertThat(batches.isFinished).isTrue();
         assertThat(last().isBatched).isFalse();
         assertThat(last().listener.turn()).isCompleted();
-        assertThat(bench.raft.unreachable()).isEmpty();
+        assertThat(harness.raft.unreachable()).isEmpty();
         assertThat(log.warnings())
                 .singleElement()
                 .asString()
@@ -342,7 +342,7 @@ class StreamDialerTest {
         awaitRedial();
 
         fallBack();
-        bench.pass(510);
+        harness.pass(510);
 
         assertThat(last().isBatched).isFalse();
         assertThat(log.warnings()).isEmpty();
@@ -357,7 +357,7 @@ class StreamDialerTest {
         Dial batches = fallBack();
         awaitRedial();
         acknowledge(true, 400);
-        bench.pass(3_000);
+        harness.pass(3_000);
 
         assertThat(stream.isFinished).isTrue();
         assertThat(batches.isFinished).isFalse();
@@ -393,7 +393,7 @@ class StreamDialerTest {
     void shouldNotRenewStreamWithoutProxy() {
         accept(false);
 
-        bench.pass(60_000);
+        harness.pass(60_000);
 
         assertThat(dials).hasSize(1);
     }
@@ -401,7 +401,7 @@ class StreamDialerTest {
     @Test
     void shouldRenewProxiedStreamBeforeMaxStreamAge() {
         Dial stream = streamThroughProxy();
-        bench.pass(19_900);
+        harness.pass(19_900);
         assertThat(last()).isSameAs(stream);
 
         assertThat(awaitRedial()).isLessThan(3_000);
@@ -415,15 +415,15 @@ class StreamDialerTest {
         accept(true);
         awaitRedial();
         Dial successor = accept(true);
-        bench.peer.mailbox().execute(() -> {
+        harness.peer.mailbox().execute(() -> {
             successor.listener.acknowledged(1);
             successor.listener.lost();
         });
 
-        bench.pass(3_000);
+        harness.pass(3_000);
 
         assertThat(dials).hasSize(3);
-        assertThat(bench.raft.unreachable()).isEmpty();
+        assertThat(harness.raft.unreachable()).isEmpty();
     }
 
     @Test
@@ -434,7 +434,7 @@ class StreamDialerTest {
         }
 
         accept(false).listener.lost();
-        bench.pass(490);
+        harness.pass(490);
 
         assertThat(dials).hasSize(11);
     }
@@ -446,10 +446,10 @@ class StreamDialerTest {
             awaitRedial();
         }
         Dial stable = accept(false);
-        bench.pass(1_000);
+        harness.pass(1_000);
 
         stable.listener.lost();
-        bench.pass(50);
+        harness.pass(50);
 
         assertThat(dials).hasSize(12);
     }
@@ -457,7 +457,7 @@ class StreamDialerTest {
     @ParameterizedTest
     @EnumSource
     void shouldBackOffWhenDialsFail(Dialect dialect) {
-        PeerBench other = new PeerBench(config -> config, dialect, false);
+        PeerHarness other = new PeerHarness(config -> config, dialect, false);
         dials.clear();
         other.peer
                 .mailbox()

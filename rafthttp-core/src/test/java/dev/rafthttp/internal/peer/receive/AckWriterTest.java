@@ -9,7 +9,7 @@ import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.peer.PeerBench;
+import dev.rafthttp.internal.peer.PeerHarness;
 import dev.rafthttp.internal.peer.common.StreamSink;
 import dev.rafthttp.testkit.ExpectedErrors;
 import java.io.IOException;
@@ -35,7 +35,7 @@ class AckWriterTest {
 
     private static final TransportConfig CONFIG = PeerFixture.config(builder -> builder.acknowledgements(ACTIVE, IDLE));
 
-    private final PeerBench bench = new PeerBench(builder -> builder.acknowledgements(ACTIVE, IDLE), false);
+    private final PeerHarness harness = new PeerHarness(builder -> builder.acknowledgements(ACTIVE, IDLE), false);
     private final Output out = new Output();
     private final List<Throwable> failures = new CopyOnWriteArrayList<>();
     private final AtomicInteger completions = new AtomicInteger();
@@ -83,21 +83,21 @@ class AckWriterTest {
 
     @BeforeEach
     void open() {
-        bench.peer.start();
+        harness.peer.start();
         accept(failures::add);
         acks.start();
     }
 
     private void accept(Consumer<Throwable> closed) {
-        receiver = bench.peer
+        receiver = harness.peer
                 .inbound(StreamType.MESSAGE)
-                .accept(bench.peer.inbox().recipient(), new ScriptedInbound(closed), Duration.ofDays(1));
+                .accept(harness.peer.inbox().recipient(), new ScriptedInbound(closed), Duration.ofDays(1));
         acks = receiver.acknowledgeTo(out, CONFIG);
     }
 
     private void receiveMessages(int count) {
         for (int i = 0; i < count; i++) {
-            receiver.receive(PeerBench.frames(TestMessages.heartbeat(i)));
+            receiver.receive(PeerHarness.frames(TestMessages.heartbeat(i)));
         }
     }
 
@@ -113,7 +113,7 @@ class AckWriterTest {
     }
 
     private void pass(Duration time) {
-        bench.fixture.scheduler.advance(time);
+        harness.fixture.scheduler.advance(time);
     }
 
     @Test
@@ -231,7 +231,7 @@ class AckWriterTest {
         int calls = 20_000;
         Runnable ticker = () -> {
             for (int i = 0; i < calls; i++) {
-                bench.peer.mailbox().execute(() -> acks.tick(bench.fixture.scheduler.nanoTime() + IDLE.toNanos()));
+                harness.peer.mailbox().execute(() -> acks.tick(harness.fixture.scheduler.nanoTime() + IDLE.toNanos()));
             }
         };
         CompletableFuture.allOf(
@@ -240,7 +240,7 @@ class AckWriterTest {
                         CompletableFuture.runAsync(ticker))
                 .join();
         acks.finish(completions::incrementAndGet);
-        bench.settle();
+        harness.settle();
 
         assertThat(out.overlapped).isFalse();
         assertThat(out.written).isNotEmpty();

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedInbound;
-import dev.rafthttp.internal.peer.PeerBench;
+import dev.rafthttp.internal.peer.PeerHarness;
 import dev.rafthttp.internal.peer.common.Batch;
 import dev.rafthttp.internal.peer.common.Batch.Position;
 import dev.rafthttp.internal.peer.common.Extensions;
@@ -19,13 +19,13 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class BatchReceiverTest {
-    private static final ByteBuffer STREAM = PeerBench.frames(heartbeat(1), heartbeat(2), heartbeat(3));
+    private static final ByteBuffer STREAM = PeerHarness.frames(heartbeat(1), heartbeat(2), heartbeat(3));
     private static final int FRAME = STREAM.remaining() / 3;
 
-    private final PeerBench bench = new PeerBench();
-    private BatchReceiver receiver = bench.peer
+    private final PeerHarness harness = new PeerHarness();
+    private BatchReceiver receiver = harness.peer
             .inbound(StreamType.MESSAGE)
-            .acceptBatches(bench.peer.inbox().recipient(), "one", new RequestId("process", 2), Extensions.NONE);
+            .acceptBatches(harness.peer.inbox().recipient(), "one", new RequestId("process", 2), Extensions.NONE);
 
     /**
      * Posts a batch and returns a list that collects its outcomes. Each outcome is either a response with the number of
@@ -45,7 +45,7 @@ class BatchReceiverTest {
                 outcomes.add(reason.name());
             }
         });
-        bench.settle();
+        harness.settle();
         return outcomes;
     }
 
@@ -65,7 +65,7 @@ class BatchReceiverTest {
         assertThat(post(0, 3)).containsExactly("consumed 1");
         assertThat(post(3, 3 * FRAME)).containsExactly("consumed 3");
 
-        assertThat(bench.processed()).containsExactly("MsgHeartbeat 1", "MsgHeartbeat 2", "MsgHeartbeat 3");
+        assertThat(harness.processed()).containsExactly("MsgHeartbeat 1", "MsgHeartbeat 2", "MsgHeartbeat 3");
     }
 
     @Test
@@ -79,19 +79,19 @@ class BatchReceiverTest {
 
     @Test
     void shouldRejectNewDataUnderBackpressure() {
-        bench.raft.backpressure().holdWhen(message -> true);
+        harness.raft.backpressure().holdWhen(message -> true);
         List<String> held = post(0, 2 * FRAME);
-        bench.pass(499);
+        harness.pass(499);
         assertThat(held).isEmpty();
-        bench.pass(1);
+        harness.pass(1);
         assertThat(held).containsExactly("backpressure 0");
         assertThat(post(2 * FRAME, 3 * FRAME)).containsExactly("OFFSET_MISMATCH");
         assertThat(last(2 * FRAME)).containsExactly("OFFSET_MISMATCH");
 
         List<String> poll = post(2 * FRAME, 2 * FRAME);
         assertThat(poll).isEmpty();
-        bench.raft.backpressure().release();
-        bench.pass(1000);
+        harness.raft.backpressure().release();
+        harness.pass(1000);
 
         assertThat(poll).containsExactly("consumed 2");
         assertThat(post(2 * FRAME, 3 * FRAME)).containsExactly("consumed 3");
@@ -99,12 +99,12 @@ class BatchReceiverTest {
 
     @Test
     void shouldCompletePendingPostWhenBatchIsRetried() {
-        bench.raft.backpressure().holdWhen(message -> true);
+        harness.raft.backpressure().holdWhen(message -> true);
         List<String> abandoned = post(0, FRAME);
 
         List<String> repeated = post(0, FRAME);
-        bench.raft.backpressure().release();
-        bench.settle();
+        harness.raft.backpressure().release();
+        harness.settle();
 
         assertThat(abandoned).containsExactly("backpressure 0");
         assertThat(repeated).containsExactly("consumed 1");
@@ -116,10 +116,10 @@ class BatchReceiverTest {
 
         assertThat(last(FRAME)).containsExactly("consumed 1");
 
-        assertThat(bench.peer.inbound(StreamType.MESSAGE).isOpen()).isFalse();
+        assertThat(harness.peer.inbound(StreamType.MESSAGE).isOpen()).isFalse();
         assertThat(last(FRAME)).containsExactly("consumed 1");
         assertThat(post(FRAME, 2 * FRAME)).containsExactly("UNKNOWN_STREAM");
-        assertThat(bench.metrics.count("corrupt", Lane.MESSAGE)).isZero();
+        assertThat(harness.metrics.count("corrupt", Lane.MESSAGE)).isZero();
     }
 
     @Test
@@ -127,7 +127,7 @@ class BatchReceiverTest {
         post(0, FRAME - 1);
 
         assertThat(last(FRAME - 1)).containsExactly("UNKNOWN_STREAM");
-        assertThat(bench.metrics.count("corrupt", Lane.MESSAGE)).isOne();
+        assertThat(harness.metrics.count("corrupt", Lane.MESSAGE)).isOne();
     }
 
     @Test
@@ -135,33 +135,33 @@ class BatchReceiverTest {
         assertThat(post(new Batch(0, Position.MIDDLE, ByteBuffer.allocate(8).putLong(0, -1))))
                 .containsExactly("UNKNOWN_STREAM");
 
-        assertThat(bench.peer.inbound(StreamType.MESSAGE).isOpen()).isFalse();
+        assertThat(harness.peer.inbound(StreamType.MESSAGE).isOpen()).isFalse();
     }
 
     @Test
     void shouldRejectPendingAndLaterPostsWhenStreamIsReplaced() {
-        bench.raft.backpressure().holdWhen(message -> true);
+        harness.raft.backpressure().holdWhen(message -> true);
         List<String> held = post(0, 2 * FRAME);
 
-        BatchReceiver newer = bench.peer
+        BatchReceiver newer = harness.peer
                 .inbound(StreamType.MESSAGE)
-                .acceptBatches(bench.peer.inbox().recipient(), "two", new RequestId("process", 3), Extensions.NONE);
-        bench.raft.backpressure().release();
-        bench.pass(1000);
+                .acceptBatches(harness.peer.inbox().recipient(), "two", new RequestId("process", 3), Extensions.NONE);
+        harness.raft.backpressure().release();
+        harness.pass(1000);
 
         assertThat(held).containsExactly("UNKNOWN_STREAM");
         assertThat(last(2 * FRAME)).containsExactly("UNKNOWN_STREAM");
-        assertThat(bench.processed()).containsExactly("MsgHeartbeat 1");
-        assertThat(bench.peer.inbound(StreamType.MESSAGE).batches("one")).isEmpty();
-        assertThat(bench.peer.inbound(StreamType.MESSAGE).batches("two")).contains(newer);
+        assertThat(harness.processed()).containsExactly("MsgHeartbeat 1");
+        assertThat(harness.peer.inbound(StreamType.MESSAGE).batches("one")).isEmpty();
+        assertThat(harness.peer.inbound(StreamType.MESSAGE).batches("two")).contains(newer);
     }
 
     @Test
     void shouldCloseStreamWhenIdleTimeoutExpires() {
-        bench.peer.start();
+        harness.peer.start();
         post(0, FRAME);
 
-        bench.pass(1600);
+        harness.pass(1600);
 
         assertThat(post(FRAME, 2 * FRAME)).containsExactly("UNKNOWN_STREAM");
     }
@@ -171,40 +171,40 @@ class BatchReceiverTest {
         RequestId earlier = new RequestId("process", 1);
         List<Throwable> closed = new ArrayList<>();
 
-        bench.peer
+        harness.peer
                 .inbound(StreamType.MESSAGE)
                 .accept(
-                        bench.peer.inbox().recipient(),
+                        harness.peer.inbox().recipient(),
                         new ScriptedInbound(closed::add),
-                        PeerBench.MAX_SILENCE,
+                        PeerHarness.MAX_SILENCE,
                         earlier,
                         Extensions.NONE);
-        BatchReceiver late = bench.peer
+        BatchReceiver late = harness.peer
                 .inbound(StreamType.MESSAGE)
-                .acceptBatches(bench.peer.inbox().recipient(), "late", earlier, Extensions.NONE);
+                .acceptBatches(harness.peer.inbox().recipient(), "late", earlier, Extensions.NONE);
 
         assertThat(closed).hasSize(1);
         assertThat(late.isClosed()).isTrue();
-        assertThat(bench.peer.inbound(StreamType.MESSAGE).batches("one")).containsSame(receiver);
+        assertThat(harness.peer.inbound(StreamType.MESSAGE).batches("one")).containsSame(receiver);
         assertThat(post(0, FRAME)).containsExactly("consumed 1");
     }
 
     @Test
     void shouldReplaceStreamWhenRestartedPeerUsesLowerDialNumber() {
-        bench.peer
+        harness.peer
                 .inbound(StreamType.MESSAGE)
-                .acceptBatches(bench.peer.inbox().recipient(), "new", new RequestId("restarted", 1), Extensions.NONE);
+                .acceptBatches(harness.peer.inbox().recipient(), "new", new RequestId("restarted", 1), Extensions.NONE);
 
         assertThat(receiver.isClosed()).isTrue();
     }
 
     @Test
     void shouldRejectBatchWhenStreamWasClosedWhileBeingAccepted() {
-        receiver = new BatchReceiver(bench.fixture.environment(config -> config), Extensions.NONE, stream -> {
-            InboundLane lane = bench.peer.inbound(StreamType.MESSAGE);
-            StreamReceiver accepted = lane.accept(bench.peer.inbox().recipient(), stream, Duration.ofSeconds(5));
+        receiver = new BatchReceiver(harness.fixture.environment(config -> config), Extensions.NONE, stream -> {
+            InboundLane lane = harness.peer.inbound(StreamType.MESSAGE);
+            StreamReceiver accepted = lane.accept(harness.peer.inbox().recipient(), stream, Duration.ofSeconds(5));
             accepted.close(new IOException("the node has detached"));
-            bench.settle();
+            harness.settle();
             return accepted;
         });
 

@@ -14,7 +14,7 @@ import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.codec.MsgAppV2Encoder;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.peer.PeerBench;
+import dev.rafthttp.internal.peer.PeerHarness;
 import dev.rafthttp.internal.peer.common.Acknowledgement;
 import dev.rafthttp.internal.peer.common.Extensions;
 import dev.rafthttp.internal.peer.common.StreamLimits;
@@ -36,7 +36,7 @@ class QuietStreamTest {
             new Extensions(true, true, false, false, Optional.empty(), Optional.empty());
 
     private TransportConfig config = PeerFixture.config(QuietStreamTest::defaults);
-    private PeerBench bench = new PeerBench(QuietStreamTest::defaults, false);
+    private PeerHarness harness = new PeerHarness(QuietStreamTest::defaults, false);
     private final List<Loopback> loops = new ArrayList<>();
     private boolean isSilent;
 
@@ -96,9 +96,9 @@ class QuietStreamTest {
         }
 
         pass(200);
-        assertThat(bench.status(type.lane()).delivered()).isEqualTo(acknowledged);
+        assertThat(harness.status(type.lane()).delivered()).isEqualTo(acknowledged);
         pass(500);
-        assertThat(bench.status(type.lane()).delivered()).isEqualTo(count);
+        assertThat(harness.status(type.lane()).delivered()).isEqualTo(count);
     }
 
     @ParameterizedTest
@@ -119,10 +119,10 @@ class QuietStreamTest {
         pass(20_000);
         assertHealthy();
 
-        bench.raft.backpressure().holdWhen(message -> true);
+        harness.raft.backpressure().holdWhen(message -> true);
         send(type == StreamType.MSGAPP ? TestMessages.app(1) : TestMessages.heartbeat(1));
         pass(20_000);
-        assertThat(bench.raft.backpressure().held()).isOne();
+        assertThat(harness.raft.backpressure().held()).isOne();
         assertThat(loop.receiver.delivered()).isZero();
         assertHealthy();
     }
@@ -134,9 +134,9 @@ class QuietStreamTest {
         isSilent = true;
 
         pass(1_400);
-        assertThat(bench.raft.unreachable()).isEmpty();
+        assertThat(harness.raft.unreachable()).isEmpty();
         pass(300);
-        assertThat(bench.raft.unreachable()).containsExactly(PeerBench.ID);
+        assertThat(harness.raft.unreachable()).containsExactly(PeerHarness.ID);
     }
 
     private static TestConfig defaults(TestConfig builder) {
@@ -145,11 +145,11 @@ class QuietStreamTest {
 
     private void configure(UnaryOperator<TestConfig> changes) {
         config = PeerFixture.config(changes);
-        bench = new PeerBench(changes, false);
+        harness = new PeerHarness(changes, false);
     }
 
     private Loopback start(StreamType... types) {
-        bench.peer.start();
+        harness.peer.start();
         for (StreamType type : types) {
             loops.add(new Loopback(type));
         }
@@ -157,19 +157,19 @@ class QuietStreamTest {
     }
 
     private void send(Message message) {
-        bench.peer.send(Envelope.of(TestMessages.fromPeer(message)));
-        bench.settle();
+        harness.peer.send(Envelope.of(TestMessages.fromPeer(message)));
+        harness.settle();
     }
 
     private void pass(long millis) {
         for (long left = millis; left > 0; left -= 10) {
-            bench.pass(10);
+            harness.pass(10);
             loops.forEach(Loopback::transfer);
         }
     }
 
     private void assertHealthy() {
-        assertThat(bench.raft.unreachable()).isEmpty();
+        assertThat(harness.raft.unreachable()).isEmpty();
         assertThat(loops).allMatch(loop -> loop.sink.closeCause() == null && !loop.receiver.isClosed());
     }
 
@@ -186,12 +186,12 @@ class QuietStreamTest {
                     ? new MsgAppV2Encoder(TestMessages.REMOTE, TestMessages.LOCAL, FrameLimits.DEFAULT)
                     : new MessageEncoder();
             OutboundStream stream =
-                    bench.peer.writer(type).newStream(sink, encoder, true, QUIET, StreamLimits.UNSTATED);
-            bench.peer.writer(type).attach(stream);
-            receiver = bench.peer
+                    harness.peer.writer(type).newStream(sink, encoder, true, QUIET, StreamLimits.UNSTATED);
+            harness.peer.writer(type).attach(stream);
+            receiver = harness.peer
                     .inbound(type)
                     .accept(
-                            bench.peer.inbox().recipient(),
+                            harness.peer.inbox().recipient(),
                             new ScriptedInbound(),
                             config.timers().streamTimeout(),
                             null,
@@ -212,7 +212,7 @@ class QuietStreamTest {
                 ByteBuffer in = ByteBuffer.wrap(all).position(read);
                 receiver.receive(in);
                 read = in.position();
-                bench.settle();
+                harness.settle();
             }
         }
     }

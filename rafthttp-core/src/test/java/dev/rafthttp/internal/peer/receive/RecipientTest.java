@@ -12,7 +12,7 @@ import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.PeerBench;
+import dev.rafthttp.internal.peer.PeerHarness;
 import dev.rafthttp.internal.peer.common.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import java.util.List;
@@ -25,12 +25,12 @@ class RecipientTest {
     private final PeerFixture fixture = new PeerFixture();
     private final PeerEnvironment environment = fixture.environment();
     private final Peer peer =
-            new Peer(environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, new ScriptedPoster());
+            new Peer(environment, PeerHarness.ID, List.of(PeerHarness.URL), Dialect.PUSH, false, new ScriptedPoster());
     private final Recipient first = environment.node().recipient();
     private final RecordingCallback next = new RecordingCallback();
 
     private void propose(Recipient recipient, long group, long number) {
-        Envelope envelope = new Envelope(PeerBench.ID, group, TestMessages.fromPeer(TestMessages.proposal(number)));
+        Envelope envelope = new Envelope(PeerHarness.ID, group, TestMessages.fromPeer(TestMessages.proposal(number)));
         var unused = peer.inbox().take(recipient, group == Envelope.NO_GROUP ? Lane.MESSAGE : Lane.MSGAPP, envelope);
     }
 
@@ -40,7 +40,7 @@ class RecipientTest {
         peer.nodeReplaced();
 
         StreamReceiver stream =
-                peer.inbound(StreamType.MESSAGE).accept(first, new ScriptedInbound(), PeerBench.MAX_SILENCE);
+                peer.inbound(StreamType.MESSAGE).accept(first, new ScriptedInbound(), PeerHarness.MAX_SILENCE);
 
         assertThat(stream.isClosed()).isTrue();
     }
@@ -48,10 +48,10 @@ class RecipientTest {
     @Test
     void shouldRejectMessagesUntilStreamOfDetachedNodeIsClosed() {
         StreamReceiver stream =
-                peer.inbound(StreamType.MESSAGE).accept(first, new ScriptedInbound(), PeerBench.MAX_SILENCE);
+                peer.inbound(StreamType.MESSAGE).accept(first, new ScriptedInbound(), PeerHarness.MAX_SILENCE);
         environment.node().replace(next);
 
-        stream.receive(PeerBench.frames(TestMessages.heartbeat(1), TestMessages.proposal(2)));
+        stream.receive(PeerHarness.frames(TestMessages.heartbeat(1), TestMessages.proposal(2)));
 
         assertThat(stream.rejected()).isEqualTo(2);
         assertThat(next.processed()).isEmpty();

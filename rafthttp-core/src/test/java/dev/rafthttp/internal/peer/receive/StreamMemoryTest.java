@@ -1,14 +1,14 @@
 package dev.rafthttp.internal.peer.receive;
 
 import static dev.rafthttp.fixture.TestMessages.app;
-import static dev.rafthttp.internal.peer.PeerBench.frames;
+import static dev.rafthttp.internal.peer.PeerHarness.frames;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.memory.DecoderMemory;
 import dev.rafthttp.internal.memory.MemoryBudget;
-import dev.rafthttp.internal.peer.PeerBench;
+import dev.rafthttp.internal.peer.PeerHarness;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
@@ -17,37 +17,37 @@ import org.junit.jupiter.api.Test;
 class StreamMemoryTest {
     private static final int MIB = 1 << 20;
 
-    private final PeerBench bench = new PeerBench(builder -> builder.queue(4096, 8 * MIB), false);
-    private final MemoryBudget budget = bench.memory();
+    private final PeerHarness harness = new PeerHarness(builder -> builder.queue(4096, 8 * MIB), false);
+    private final MemoryBudget budget = harness.memory();
     private final DecoderMemory.Reservation otherStream =
             budget.streams(StreamType.MESSAGE).open(() -> {});
-    private final TestReader reader = new TestReader(bench, StreamType.MESSAGE);
+    private final TestReader reader = new TestReader(harness, StreamType.MESSAGE);
 
     @Test
     void shouldPauseInsteadOfClosingWhileAnotherStreamHoldsMemory() {
-        bench.peer.start();
+        harness.peer.start();
         otherStream.tryReserve(2 * MIB);
 
         reader.read(frames(app(1, MIB)));
-        bench.pass(10_000);
+        harness.pass(10_000);
         assertThat(reader.isWaiting()).isTrue();
         assertThat(reader.closeCause()).isNull();
 
         otherStream.release();
-        assertThat(bench.processed()).containsExactly("MsgApp 1");
+        assertThat(harness.processed()).containsExactly("MsgApp 1");
         assertThat(budget.usedBytes()).isZero();
     }
 
     @Test
     void shouldCloseSlowStreamWhenAnotherStreamNeedsMemory() {
-        bench.peer.start();
+        harness.peer.start();
         ByteBuffer frame = frames(app(1, 2 * MIB));
         reader.read(frame.slice(0, MIB));
         assertThat(otherStream.tryReserve(2 * MIB)).isFalse();
 
         for (int i = 0; i < 30 && reader.closeCause() == null; i++) {
             reader.read(frame.slice(MIB + i * 10_000, 10_000));
-            bench.pass(100);
+            harness.pass(100);
         }
 
         assertThat(reader.closeCause()).isInstanceOf(MemoryLimitException.class);
@@ -56,13 +56,13 @@ class StreamMemoryTest {
 
     @Test
     void shouldChargeBackpressuredMessageUntilPeerIsClosed() {
-        bench.raft.backpressure().holdWhen(message -> true);
+        harness.raft.backpressure().holdWhen(message -> true);
         reader.read(frames(app(1, MIB)));
 
         reader.receiver().close(new IOException("connection reset"));
         assertThat(budget.usedBytes()).isGreaterThan(MIB / 2);
 
-        bench.peer.close();
+        harness.peer.close();
         assertThat(budget.usedBytes()).isZero();
     }
 }

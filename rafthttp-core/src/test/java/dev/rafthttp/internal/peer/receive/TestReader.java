@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.peer.receive;
 
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.peer.PeerBench;
+import dev.rafthttp.internal.peer.PeerHarness;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -20,8 +20,8 @@ final class TestReader implements InboundStream {
     private @Nullable Throwable closeCause;
     private @Nullable Throwable failure;
 
-    TestReader(PeerBench bench, StreamType type) {
-        receiver = bench.accept(type, this);
+    TestReader(PeerHarness harness, StreamType type) {
+        receiver = harness.accept(type, this);
     }
 
     StreamReceiver receiver() {

@@ -8,7 +8,7 @@ import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.PeerBench;
+import dev.rafthttp.internal.peer.PeerHarness;
 import dev.rafthttp.internal.peer.common.Extensions;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.common.StreamSink;
@@ -26,8 +26,8 @@ class BlockSinkTest {
 
     BlockSinkTest() {
         PeerEnvironment environment = new PeerFixture().environment();
-        Peer peer =
-                new Peer(environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, new ScriptedPoster());
+        Peer peer = new Peer(
+                environment, PeerHarness.ID, List.of(PeerHarness.URL), Dialect.PUSH, false, new ScriptedPoster());
         Extensions extensions =
                 new Extensions(true, false, false, false, Optional.empty(), Optional.of(new EndingCompressor()));
         sink = new BlockSink(new ScriptedSink(), extensions, environment, peer.stats(), Lane.MESSAGE);

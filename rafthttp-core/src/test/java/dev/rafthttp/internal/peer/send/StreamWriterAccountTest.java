@@ -19,30 +19,30 @@ import org.junit.jupiter.params.provider.CsvSource;
 class StreamWriterAccountTest {
     private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
 
-    private final WriterBench bench = new WriterBench();
+    private final WriterHarness harness = new WriterHarness();
     private final ScriptedSink sink = new ScriptedSink();
 
     @Test
     void shouldCountUnacknowledgedMessagesAsInDoubtWhenStreamFails() {
-        OutboundStream stream = bench.attach(sink);
+        OutboundStream stream = harness.attach(sink);
         for (int i = 1; i <= 5; i++) {
-            bench.send(heartbeat(i));
+            harness.send(heartbeat(i));
         }
         stream.acknowledged(new Acknowledgement(3, 0, 0));
 
         stream.close(RESET);
 
         assertCounts(5, 3, 2);
-        assertThat(bench.fixture.metrics.count("inDoubt", Lane.MESSAGE)).isEqualTo(2);
-        assertThat(bench.fixture.metrics.count("sent", Lane.MESSAGE, MessageType.MsgHeartbeat))
+        assertThat(harness.fixture.metrics.count("inDoubt", Lane.MESSAGE)).isEqualTo(2);
+        assertThat(harness.fixture.metrics.count("sent", Lane.MESSAGE, MessageType.MsgHeartbeat))
                 .isEqualTo(5);
     }
 
     @Test
     void shouldNotCountAcknowledgedMessagesAsInDoubt() {
-        OutboundStream stream = bench.attach(sink);
-        bench.send(heartbeat(1));
-        bench.send(heartbeat(2));
+        OutboundStream stream = harness.attach(sink);
+        harness.send(heartbeat(1));
+        harness.send(heartbeat(2));
         stream.acknowledged(new Acknowledgement(1, 0, 0));
         stream.acknowledged(new Acknowledgement(1, 0, 0));
         stream.acknowledged(new Acknowledgement(2, 0, 0));
@@ -54,32 +54,32 @@ class StreamWriterAccountTest {
 
     @Test
     void shouldCountMessageAsInDoubtWhenWriteFails() {
-        bench.attach(sink.failAtOnce());
+        harness.attach(sink.failAtOnce());
 
-        bench.send(heartbeat(1));
+        harness.send(heartbeat(1));
 
         assertCounts(1, 0, 1);
     }
 
     @Test
     void shouldRestartAckCountWhenStreamIsReplaced() {
-        OutboundStream old = bench.attach(sink);
-        bench.send(heartbeat(1));
-        bench.send(heartbeat(2));
+        OutboundStream old = harness.attach(sink);
+        harness.send(heartbeat(1));
+        harness.send(heartbeat(2));
         old.acknowledged(new Acknowledgement(1, 0, 0));
-        OutboundStream stream = bench.attach(new ScriptedSink());
-        bench.send(heartbeat(3));
+        OutboundStream stream = harness.attach(new ScriptedSink());
+        harness.send(heartbeat(3));
 
         stream.acknowledged(new Acknowledgement(1, 0, 0));
 
         assertCounts(3, 2, 1);
-        assertThat(bench.writer.isAttached()).isTrue();
+        assertThat(harness.writer.isAttached()).isTrue();
     }
 
     @Test
     void shouldIgnoreAckWhenStreamIsClosed() {
-        OutboundStream stream = bench.attach(sink);
-        bench.send(heartbeat(1));
+        OutboundStream stream = harness.attach(sink);
+        harness.send(heartbeat(1));
         stream.close(RESET);
 
         stream.acknowledged(new Acknowledgement(1, 0, 0));
@@ -90,8 +90,8 @@ class StreamWriterAccountTest {
 
     @Test
     void shouldCloseStreamWhenAckExceedsSentCount() {
-        OutboundStream stream = bench.attach(sink);
-        bench.send(heartbeat(1));
+        OutboundStream stream = harness.attach(sink);
+        harness.send(heartbeat(1));
 
         stream.acknowledged(new Acknowledgement(2, 0, 0));
 
@@ -103,9 +103,9 @@ class StreamWriterAccountTest {
 
     @Test
     void shouldCloseStreamWhenAckCountDecreases() {
-        OutboundStream stream = bench.attach(sink);
-        bench.send(heartbeat(1));
-        bench.send(heartbeat(2));
+        OutboundStream stream = harness.attach(sink);
+        harness.send(heartbeat(1));
+        harness.send(heartbeat(2));
         stream.acknowledged(new Acknowledgement(2, 0, 0));
 
         stream.acknowledged(new Acknowledgement(1, 0, 0));
@@ -118,8 +118,8 @@ class StreamWriterAccountTest {
 
     @Test
     void shouldCloseStreamWhenAckOverflowsSignedLong() {
-        OutboundStream stream = bench.attach(sink);
-        bench.send(heartbeat(1));
+        OutboundStream stream = harness.attach(sink);
+        harness.send(heartbeat(1));
 
         stream.acknowledged(new Acknowledgement(-1, 0, 0));
 
@@ -130,9 +130,9 @@ class StreamWriterAccountTest {
 
     @Test
     void shouldNotCountDeliveriesWhenDialectHasNoAcks() {
-        OutboundStream stream = bench.attach(sink, false);
-        bench.send(heartbeat(1));
-        bench.send(heartbeat(2));
+        OutboundStream stream = harness.attach(sink, false);
+        harness.send(heartbeat(1));
+        harness.send(heartbeat(2));
         assertCounts(2, 0, 0);
 
         stream.close(RESET);
@@ -142,130 +142,130 @@ class StreamWriterAccountTest {
 
     @Test
     void shouldCountFailedBatchAsInDoubtWhenDialectHasNoAcks() {
-        bench.attach(sink.completeManually(), false);
-        bench.send(heartbeat(1));
-        bench.send(heartbeat(2));
-        bench.send(heartbeat(3));
-        bench.succeed(sink);
+        harness.attach(sink.completeManually(), false);
+        harness.send(heartbeat(1));
+        harness.send(heartbeat(2));
+        harness.send(heartbeat(3));
+        harness.succeed(sink);
 
         sink.fail(new IOException("broken pipe"));
 
         assertCounts(3, 0, 2);
-        assertThat(bench.fixture.metrics.count("inDoubt", Lane.MESSAGE)).isEqualTo(2);
+        assertThat(harness.fixture.metrics.count("inDoubt", Lane.MESSAGE)).isEqualTo(2);
     }
 
     @Test
     void shouldMeasureLinkHeartbeatRoundTrip() {
-        OutboundStream stream = bench.attach(sink);
+        OutboundStream stream = harness.attach(sink);
         writeLinkHeartbeat();
-        bench.fixture.scheduler.advance(Duration.ofMillis(7));
+        harness.fixture.scheduler.advance(Duration.ofMillis(7));
 
         stream.acknowledged(new Acknowledgement(0, 0, 1));
 
-        assertThat(bench.fixture.metrics.roundTrips()).containsExactly(7_000_000L);
-        assertThat(bench.writer.status().roundTripP50Nanos()).isEqualTo(7_000_000);
+        assertThat(harness.fixture.metrics.roundTrips()).containsExactly(7_000_000L);
+        assertThat(harness.writer.status().roundTripP50Nanos()).isEqualTo(7_000_000);
     }
 
     @Test
     void shouldNotMeasureRoundTripWithoutPendingLinkHeartbeat() {
-        OutboundStream stream = bench.attach(sink);
-        bench.send(heartbeat(1));
+        OutboundStream stream = harness.attach(sink);
+        harness.send(heartbeat(1));
 
         stream.acknowledged(new Acknowledgement(1, 0, 0));
         writeLinkHeartbeat();
         stream.acknowledged(new Acknowledgement(1, 0, 1));
         stream.acknowledged(new Acknowledgement(1, 0, 1));
 
-        assertThat(bench.fixture.metrics.roundTrips()).hasSize(1);
+        assertThat(harness.fixture.metrics.roundTrips()).hasSize(1);
     }
 
     @Test
     void shouldMeasureRoundTripsOfOverlappingLinkHeartbeats() {
-        OutboundStream stream = bench.attach(sink);
+        OutboundStream stream = harness.attach(sink);
         writeLinkHeartbeat();
         writeLinkHeartbeat();
-        bench.fixture.scheduler.advance(Duration.ofMillis(100));
+        harness.fixture.scheduler.advance(Duration.ofMillis(100));
         stream.acknowledged(new Acknowledgement(0, 0, 1));
-        bench.fixture.scheduler.advance(Duration.ofMillis(500));
+        harness.fixture.scheduler.advance(Duration.ofMillis(500));
         stream.acknowledged(new Acknowledgement(0, 0, 2));
 
-        assertThat(bench.fixture.metrics.roundTrips()).containsExactly(600_000_000L, 600_000_000L);
+        assertThat(harness.fixture.metrics.roundTrips()).containsExactly(600_000_000L, 600_000_000L);
     }
 
     @Test
     void shouldMeasureRoundTripWhileMessagesAreSent() {
-        OutboundStream stream = bench.attach(sink);
-        bench.send(heartbeat(1));
-        bench.fixture.scheduler.advance(Duration.ofMillis(500));
-        bench.send(heartbeat(2));
-        bench.tick();
-        bench.fixture.scheduler.advance(Duration.ofMillis(3));
+        OutboundStream stream = harness.attach(sink);
+        harness.send(heartbeat(1));
+        harness.fixture.scheduler.advance(Duration.ofMillis(500));
+        harness.send(heartbeat(2));
+        harness.tick();
+        harness.fixture.scheduler.advance(Duration.ofMillis(3));
 
         // Simulate an acknowledgement that the peer sent before it received the link heartbeat.
         stream.acknowledged(new Acknowledgement(1, 0, 0));
-        assertThat(bench.fixture.metrics.roundTrips()).isEmpty();
-        bench.fixture.scheduler.advance(Duration.ofMillis(4));
+        assertThat(harness.fixture.metrics.roundTrips()).isEmpty();
+        harness.fixture.scheduler.advance(Duration.ofMillis(4));
         stream.acknowledged(new Acknowledgement(2, 0, 1));
 
-        assertThat(bench.fixture.metrics.roundTrips()).containsExactly(7_000_000L);
+        assertThat(harness.fixture.metrics.roundTrips()).containsExactly(7_000_000L);
     }
 
     @Test
     void shouldKeepRoundTripsAccurateWhenPeerRejectsMessage() {
-        OutboundStream stream = bench.attach(sink);
+        OutboundStream stream = harness.attach(sink);
 
         for (int round = 1; round <= 60; round++) {
-            bench.send(heartbeat(round));
+            harness.send(heartbeat(round));
             writeLinkHeartbeat();
-            bench.fixture.scheduler.advance(Duration.ofMillis(7));
+            harness.fixture.scheduler.advance(Duration.ofMillis(7));
             int rejected = round < 20 ? 0 : 1;
             stream.acknowledged(new Acknowledgement(round - rejected, rejected, round));
         }
 
-        assertThat(bench.fixture.metrics.roundTrips()).hasSize(60).containsOnly(7_000_000L);
+        assertThat(harness.fixture.metrics.roundTrips()).hasSize(60).containsOnly(7_000_000L);
     }
 
     @Test
     void shouldUseProbesWhenAcksOmitLinkHeartbeatCount() {
-        OutboundStream full = bench.attach(sink);
+        OutboundStream full = harness.attach(sink);
         writeLinkHeartbeat();
         full.acknowledged(new Acknowledgement(0, 0, 1));
-        bench.attach(new ScriptedSink());
-        bench.fixture.executor.runAll();
-        long before = bench.stats.path.health().detector().dialNanos(0);
+        harness.attach(new ScriptedSink());
+        harness.fixture.executor.runAll();
+        long before = harness.stats.path.health().detector().dialNanos(0);
 
-        bench.stats.path.health().probed(new ProbeStatus(true, 9_000_000, 0));
+        harness.stats.path.health().probed(new ProbeStatus(true, 9_000_000, 0));
 
-        assertThat(bench.stats.path.health().detector().dialNanos(0)).isGreaterThan(before);
+        assertThat(harness.stats.path.health().detector().dialNanos(0)).isGreaterThan(before);
     }
 
     @ParameterizedTest
     @CsvSource({"1, 3, 1", "3, 1, 1", "1, 0, 1", "1, -1, 1", "1, 1, 2", "1, 1, 0", "1, 1, -1"})
     void shouldCloseStreamWhenFullAckIsInconsistent(long delivered, long rejected, long linkHeartbeats) {
-        OutboundStream stream = bench.attach(sink);
+        OutboundStream stream = harness.attach(sink);
         for (int i = 1; i <= 3; i++) {
-            bench.send(heartbeat(i));
+            harness.send(heartbeat(i));
         }
         writeLinkHeartbeat();
         stream.acknowledged(new Acknowledgement(1, 1, 1));
-        assertThat(bench.writer.isAttached()).isTrue();
+        assertThat(harness.writer.isAttached()).isTrue();
 
         stream.acknowledged(new Acknowledgement(delivered, rejected, linkHeartbeats));
 
         assertThat(sink.closeCause()).hasMessageStartingWith("invalid acknowledgement");
-        assertThat(bench.account().delivered()).isEqualTo(1);
+        assertThat(harness.account().delivered()).isEqualTo(1);
     }
 
     private void writeLinkHeartbeat() {
         int before = sink.writes().size();
-        bench.fixture.scheduler.advance(Duration.ofMillis(500));
-        bench.tick();
+        harness.fixture.scheduler.advance(Duration.ofMillis(500));
+        harness.tick();
         assertThat(sink.writes()).hasSize(before + 1);
     }
 
     private void assertCounts(long sent, long delivered, long inDoubt) {
-        assertThat(bench.account().sent()).as("sent").isEqualTo(sent);
-        assertThat(bench.account().delivered()).as("delivered").isEqualTo(delivered);
-        assertThat(bench.account().inDoubt()).as("in doubt").isEqualTo(inDoubt);
+        assertThat(harness.account().sent()).as("sent").isEqualTo(sent);
+        assertThat(harness.account().delivered()).as("delivered").isEqualTo(delivered);
+        assertThat(harness.account().inDoubt()).as("in doubt").isEqualTo(inDoubt);
     }
 }

@@ -2,7 +2,7 @@ package dev.rafthttp.internal.peer.send;
 
 import static dev.rafthttp.fixture.TestMessages.app;
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
-import static dev.rafthttp.internal.peer.send.WriterBench.assertWritten;
+import static dev.rafthttp.internal.peer.send.WriterHarness.assertWritten;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.DropReason;
@@ -24,119 +24,119 @@ class StreamWriterPhaseTest {
     private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
     private static final PeerUnreachableException REMOVED = new PeerUnreachableException("removed");
 
-    private final WriterBench bench = new WriterBench();
+    private final WriterHarness harness = new WriterHarness();
     private final ScriptedSink sink = new ScriptedSink();
     private final ScriptedSink newer = new ScriptedSink();
 
     @Test
     void shouldQueueMessagesDuringFirstDial() {
-        bench.offer(heartbeat(1));
-        bench.offer(heartbeat(2));
-        assertThat(bench.writer.isUsable()).isTrue();
-        assertThat(bench.drops).isEmpty();
+        harness.offer(heartbeat(1));
+        harness.offer(heartbeat(2));
+        assertThat(harness.writer.isUsable()).isTrue();
+        assertThat(harness.drops).isEmpty();
 
-        bench.attach(sink);
+        harness.attach(sink);
 
         assertWritten(sink, heartbeat(1), heartbeat(2));
     }
 
     @Test
     void shouldDropQueuedMessagesWhenDialFails() {
-        bench.offer(app(1));
-        bench.offer(heartbeat(1));
+        harness.offer(app(1));
+        harness.offer(heartbeat(1));
 
-        bench.writer.dialFailed();
+        harness.writer.dialFailed();
 
-        assertThat(bench.drops)
+        assertThat(harness.drops)
                 .containsExactlyInAnyOrder(
                         new Drop(heartbeat(1), DropReason.STREAM_LOST), new Drop(app(1), DropReason.STREAM_LOST));
-        assertThat(bench.writer.isUsable()).isFalse();
-        assertThat(bench.writer.status().queuedMessages()).isZero();
-        assertThat(bench.writer.status().queuedBytes()).isZero();
+        assertThat(harness.writer.isUsable()).isFalse();
+        assertThat(harness.writer.status().queuedMessages()).isZero();
+        assertThat(harness.writer.status().queuedBytes()).isZero();
     }
 
     @Test
     void shouldDropMessageWhenLaneIsDetached() {
-        bench.writer.dialFailed();
+        harness.writer.dialFailed();
 
-        bench.offer(heartbeat(1));
+        harness.offer(heartbeat(1));
 
-        assertThat(bench.drops).containsExactly(new Drop(heartbeat(1), DropReason.STREAM_LOST));
+        assertThat(harness.drops).containsExactly(new Drop(heartbeat(1), DropReason.STREAM_LOST));
     }
 
     @Test
     void shouldAcceptMessagesWhenLaneIsReattached() {
-        bench.writer.dialFailed();
-        bench.attach(sink);
-        assertThat(bench.writer.isUsable()).isTrue();
-        assertThat(bench.writer.isAttached()).isTrue();
+        harness.writer.dialFailed();
+        harness.attach(sink);
+        assertThat(harness.writer.isUsable()).isTrue();
+        assertThat(harness.writer.isAttached()).isTrue();
 
-        bench.offer(heartbeat(1));
+        harness.offer(heartbeat(1));
 
         assertWritten(sink, heartbeat(1));
-        assertThat(bench.drops).isEmpty();
+        assertThat(harness.drops).isEmpty();
     }
 
     @Test
     void shouldStayAttachedWhenAnotherDialFails() {
-        bench.attach(sink);
+        harness.attach(sink);
 
-        bench.writer.dialFailed();
-        bench.offer(heartbeat(1));
+        harness.writer.dialFailed();
+        harness.offer(heartbeat(1));
 
-        assertThat(bench.writer.isAttached()).isTrue();
+        assertThat(harness.writer.isAttached()).isTrue();
         assertWritten(sink, heartbeat(1));
     }
 
     @Test
     void shouldDropOnlyMessagesQueuedBeforeStreamFailure() {
-        OutboundStream stream = bench.attach(sink.completeManually());
-        bench.offer(heartbeat(1));
-        bench.offer(heartbeat(2));
+        OutboundStream stream = harness.attach(sink.completeManually());
+        harness.offer(heartbeat(1));
+        harness.offer(heartbeat(2));
 
         stream.close(RESET);
-        bench.offer(heartbeat(3));
-        assertThat(bench.writer.isAttached()).isFalse();
-        assertThat(bench.writer.isUsable()).isTrue();
-        bench.attach(newer);
+        harness.offer(heartbeat(3));
+        assertThat(harness.writer.isAttached()).isFalse();
+        assertThat(harness.writer.isUsable()).isTrue();
+        harness.attach(newer);
 
         assertWritten(newer, heartbeat(3));
-        assertThat(bench.drops).containsExactly(new Drop(heartbeat(2), DropReason.STREAM_LOST));
-        assertThat(bench.events).containsExactly("attached", "detached: connection reset", "attached");
+        assertThat(harness.drops).containsExactly(new Drop(heartbeat(2), DropReason.STREAM_LOST));
+        assertThat(harness.events).containsExactly("attached", "detached: connection reset", "attached");
     }
 
     @Test
     void shouldDropQueuedMessagesWhenRedialFails() {
-        OutboundStream stream = bench.attach(sink);
+        OutboundStream stream = harness.attach(sink);
         stream.close(RESET);
-        bench.offer(heartbeat(1));
-        assertThat(bench.drops).isEmpty();
+        harness.offer(heartbeat(1));
+        assertThat(harness.drops).isEmpty();
 
-        bench.writer.dialFailed();
+        harness.writer.dialFailed();
 
-        assertThat(bench.drops).containsExactly(new Drop(heartbeat(1), DropReason.STREAM_LOST));
+        assertThat(harness.drops).containsExactly(new Drop(heartbeat(1), DropReason.STREAM_LOST));
     }
 
     @Test
     void shouldCloseSinkAndDetachWhenWriteFails() {
-        bench.attach(sink.failAtOnce());
+        harness.attach(sink.failAtOnce());
 
-        bench.offer(heartbeat(1));
+        harness.offer(heartbeat(1));
 
         assertThat(sink.closeCause()).isInstanceOf(IOException.class).hasMessage("broken pipe");
-        assertThat(bench.events).containsExactly("attached", "detached: broken pipe");
-        assertThat(bench.writer.isAttached()).isFalse();
+        assertThat(harness.events).containsExactly("attached", "detached: broken pipe");
+        assertThat(harness.writer.isAttached()).isFalse();
     }
 
     @Test
     void shouldCloseOldStreamBeforeWritingToReplacement() {
-        bench.attach(sink.completeManually());
-        bench.offer(heartbeat(1));
-        bench.offer(heartbeat(2));
+        harness.attach(sink.completeManually());
+        harness.offer(heartbeat(1));
+        harness.offer(heartbeat(2));
         sink.onClose(() ->
                 assertThat(newer.writes()).as("writes on the newer stream").isEmpty());
 
-        bench.attach(newer);
+        harness.attach(newer);
 
         assertThat(sink.closeCause()).hasMessage("replaced by a newer stream");
         assertThat(sink.isWriting()).isFalse();
@@ -147,101 +147,101 @@ class StreamWriterPhaseTest {
     @Test
     void shouldClosePendingStreamWhenReplaced() {
         scheduleDrainOnExecutor();
-        WriterBench.attach(bench.writer, newer, new MessageEncoder(), true);
+        WriterHarness.attach(harness.writer, newer, new MessageEncoder(), true);
         ScriptedSink newest = new ScriptedSink();
 
-        WriterBench.attach(bench.writer, newest, new MessageEncoder(), true);
-        bench.fixture.executor.runAll();
+        WriterHarness.attach(harness.writer, newest, new MessageEncoder(), true);
+        harness.fixture.executor.runAll();
 
         assertThat(newer.closeCause()).hasMessage("replaced by a newer stream");
         assertThat(newer.writes()).isEmpty();
         assertThat(newest.closeCause()).isNull();
-        assertThat(bench.writer.isAttached()).isTrue();
+        assertThat(harness.writer.isAttached()).isTrue();
     }
 
     @Test
     void shouldKeepNewestStreamWhenDrainRunsDuringAttach() {
         scheduleDrainOnExecutor();
-        newer.onClose(bench.fixture.executor::runAll);
-        WriterBench.attach(bench.writer, newer, new MessageEncoder(), true);
+        newer.onClose(harness.fixture.executor::runAll);
+        WriterHarness.attach(harness.writer, newer, new MessageEncoder(), true);
         ScriptedSink newest = new ScriptedSink();
 
-        WriterBench.attach(bench.writer, newest, new MessageEncoder(), true);
+        WriterHarness.attach(harness.writer, newest, new MessageEncoder(), true);
 
-        assertThat(bench.writer.isAttached()).isTrue();
+        assertThat(harness.writer.isAttached()).isTrue();
         assertThat(newest.closeCause()).isNull();
     }
 
     @Test
     void shouldNotWriteWhenStreamClosesBeforeAttach() {
         scheduleDrainOnExecutor();
-        OutboundStream closedEarly = WriterBench.attach(bench.writer, newer, new MessageEncoder(), true);
+        OutboundStream closedEarly = WriterHarness.attach(harness.writer, newer, new MessageEncoder(), true);
         closedEarly.close(RESET);
 
-        bench.fixture.executor.runAll();
-        bench.send(heartbeat(3));
+        harness.fixture.executor.runAll();
+        harness.send(heartbeat(3));
         ScriptedSink newest = new ScriptedSink();
-        bench.attach(newest);
+        harness.attach(newest);
 
         assertThat(newer.writes()).isEmpty();
         assertWritten(sink, heartbeat(1), heartbeat(2));
         assertWritten(newest, heartbeat(3));
-        assertThat(bench.account().inDoubt()).isEqualTo(2);
+        assertThat(harness.account().inDoubt()).isEqualTo(2);
     }
 
     @Test
     void shouldDropQueueAndCloseStreamWhenClosed() {
-        bench.attach(sink.completeManually());
-        bench.offer(heartbeat(1));
-        bench.offer(heartbeat(2));
+        harness.attach(sink.completeManually());
+        harness.offer(heartbeat(1));
+        harness.offer(heartbeat(2));
 
-        bench.writer.close(REMOVED);
+        harness.writer.close(REMOVED);
 
         assertThat(sink.closeCause()).isSameAs(REMOVED);
-        assertThat(bench.drops).containsExactly(new Drop(heartbeat(2), DropReason.CLOSED));
-        assertThat(bench.writer.isAttached()).isFalse();
-        assertThat(bench.writer.isUsable()).isFalse();
-        assertThat(bench.writer.status().queuedMessages()).isZero();
+        assertThat(harness.drops).containsExactly(new Drop(heartbeat(2), DropReason.CLOSED));
+        assertThat(harness.writer.isAttached()).isFalse();
+        assertThat(harness.writer.isUsable()).isFalse();
+        assertThat(harness.writer.status().queuedMessages()).isZero();
     }
 
     @Test
     void shouldDropMessageWhenOfferedAfterClose() {
-        bench.writer.close(REMOVED);
+        harness.writer.close(REMOVED);
 
-        bench.offer(heartbeat(1));
+        harness.offer(heartbeat(1));
 
-        assertThat(bench.drops).containsExactly(new Drop(heartbeat(1), DropReason.CLOSED));
+        assertThat(harness.drops).containsExactly(new Drop(heartbeat(1), DropReason.CLOSED));
     }
 
     @Test
     void shouldIgnoreSecondClose() {
-        bench.attach(sink);
-        bench.writer.close(REMOVED);
+        harness.attach(sink);
+        harness.writer.close(REMOVED);
 
-        bench.writer.close(RESET);
+        harness.writer.close(RESET);
 
         assertThat(sink.closeCalls()).isEqualTo(1);
-        assertThat(bench.events).containsExactly("attached", "detached: removed");
+        assertThat(harness.events).containsExactly("attached", "detached: removed");
     }
 
     @Test
     void shouldCloseStreamWhenAttachedAfterClose() {
-        bench.writer.close(REMOVED);
+        harness.writer.close(REMOVED);
 
-        bench.attach(sink);
+        harness.attach(sink);
 
         assertThat(sink.closeCause()).isSameAs(REMOVED);
-        assertThat(bench.writer.isAttached()).isFalse();
-        assertThat(bench.writer.isUsable()).isFalse();
+        assertThat(harness.writer.isAttached()).isFalse();
+        assertThat(harness.writer.isUsable()).isFalse();
     }
 
     @Test
     void shouldClosePendingStreamWhenClosed() {
         scheduleDrainOnExecutor();
-        WriterBench.attach(bench.writer, newer, new MessageEncoder(), true);
+        WriterHarness.attach(harness.writer, newer, new MessageEncoder(), true);
 
-        bench.writer.close(REMOVED);
-        bench.fixture.executor.runAll();
+        harness.writer.close(REMOVED);
+        harness.fixture.executor.runAll();
 
         assertThat(newer.closeCause()).isSameAs(REMOVED);
         assertThat(newer.writes()).isEmpty();
@@ -250,54 +250,54 @@ class StreamWriterPhaseTest {
 
     @Test
     void shouldCloseStreamWhenAckTimeoutExpires() {
-        bench.attach(sink);
+        harness.attach(sink);
 
-        bench.fixture.scheduler.advance(Duration.ofMillis(1498));
-        bench.tick();
-        assertThat(bench.writer.isAttached()).isTrue();
-        bench.rest();
-        bench.tick();
+        harness.fixture.scheduler.advance(Duration.ofMillis(1498));
+        harness.tick();
+        assertThat(harness.writer.isAttached()).isTrue();
+        harness.rest();
+        harness.tick();
 
         assertThat(sink.closeCause()).hasMessage("no acknowledgement for 1500 ms");
-        assertThat(bench.writer.isAttached()).isFalse();
+        assertThat(harness.writer.isAttached()).isFalse();
     }
 
     @Test
     void shouldCloseStreamWhenWriteTimesOut() {
-        bench.attach(sink.completeManually());
-        bench.offer(heartbeat(1));
+        harness.attach(sink.completeManually());
+        harness.offer(heartbeat(1));
 
-        bench.fixture.scheduler.advance(Duration.ofMillis(1500));
-        bench.tick();
+        harness.fixture.scheduler.advance(Duration.ofMillis(1500));
+        harness.tick();
 
         assertThat(sink.isWriting()).isFalse();
-        assertThat(bench.writer.isAttached()).isFalse();
-        assertThat(bench.account().inDoubt()).isEqualTo(1);
+        assertThat(harness.writer.isAttached()).isFalse();
+        assertThat(harness.account().inDoubt()).isEqualTo(1);
     }
 
     @Test
     void shouldKeepStreamWhileAcksArrive() {
-        OutboundStream stream = bench.attach(sink);
+        OutboundStream stream = harness.attach(sink);
 
         for (int i = 0; i < 20; i++) {
-            bench.fixture.scheduler.advance(Duration.ofMillis(500));
+            harness.fixture.scheduler.advance(Duration.ofMillis(500));
             stream.acknowledged(new Acknowledgement(0, 0, 0));
-            bench.tick();
+            harness.tick();
         }
 
-        assertThat(bench.writer.isAttached()).isTrue();
+        assertThat(harness.writer.isAttached()).isTrue();
     }
 
     @Test
     void shouldNotApplyAckTimeoutWhenDialectHasNoAcks() {
-        bench.attach(sink, false);
+        harness.attach(sink, false);
 
         for (int i = 0; i < 120; i++) {
-            bench.fixture.scheduler.advance(Duration.ofMillis(500));
-            bench.tick();
+            harness.fixture.scheduler.advance(Duration.ofMillis(500));
+            harness.tick();
         }
 
-        assertThat(bench.writer.isAttached()).isTrue();
+        assertThat(harness.writer.isAttached()).isTrue();
         assertThat(sink.closeCause()).isNull();
     }
 
@@ -313,77 +313,77 @@ class StreamWriterPhaseTest {
             @Override
             public void encodeLinkHeartbeat(FrameBuffer out) {}
         };
-        WriterBench.attach(bench.writer, sink, failing, true);
-        bench.rest();
+        WriterHarness.attach(harness.writer, sink, failing, true);
+        harness.rest();
 
-        bench.send(heartbeat(1));
-        bench.send(heartbeat(2));
-        bench.attach(newer);
+        harness.send(heartbeat(1));
+        harness.send(heartbeat(2));
+        harness.attach(newer);
 
         assertThat(sink.closeCause()).hasMessage("no space for MsgHeartbeat");
         assertWritten(newer, heartbeat(2));
-        assertThat(bench.account().inDoubt()).isEqualTo(1);
-        assertThat(bench.writer.status().queuedMessages()).isZero();
+        assertThat(harness.account().inDoubt()).isEqualTo(1);
+        assertThat(harness.writer.status().queuedMessages()).isZero();
     }
 
     /** Attaches a stream and queues {@code heartbeat(2)}. The task that writes it is left pending on the executor. */
     private void scheduleDrainOnExecutor() {
-        bench.attach(sink);
-        bench.offer(heartbeat(1));
-        bench.offer(heartbeat(2));
-        assertThat(bench.fixture.executor.pending()).isEqualTo(1);
+        harness.attach(sink);
+        harness.offer(heartbeat(1));
+        harness.offer(heartbeat(2));
+        assertThat(harness.fixture.executor.pending()).isEqualTo(1);
     }
 
     @Test
     void shouldKeepQueuedMessagesWhenStreamEndsGracefully() {
-        OutboundStream stream = bench.attach(sink.completeManually());
-        bench.offer(heartbeat(1));
-        bench.offer(heartbeat(2));
+        OutboundStream stream = harness.attach(sink.completeManually());
+        harness.offer(heartbeat(1));
+        harness.offer(heartbeat(2));
 
         stream.finish();
         assertThat(sink.ends()).as("while a message is being written").isEqualTo(0);
-        bench.succeed(sink);
+        harness.succeed(sink);
         assertThat(sink.ends()).isEqualTo(1);
-        bench.rest();
-        bench.offer(heartbeat(3));
+        harness.rest();
+        harness.offer(heartbeat(3));
         stream.acknowledged(new Acknowledgement(1, 0, 0));
         stream.responseEnded(RESET);
-        bench.attach(newer);
+        harness.attach(newer);
 
         assertWritten(sink, heartbeat(1));
         assertWritten(newer, heartbeat(2), heartbeat(3));
         assertThat(sink.ends()).isEqualTo(1);
-        assertThat(bench.events).containsExactly("attached", "finished", "attached");
-        assertThat(bench.drops).isEmpty();
-        assertThat(bench.account().inDoubt()).isZero();
-        assertThat(bench.fixture.raft.unreachable()).isEmpty();
+        assertThat(harness.events).containsExactly("attached", "finished", "attached");
+        assertThat(harness.drops).isEmpty();
+        assertThat(harness.account().inDoubt()).isZero();
+        assertThat(harness.fixture.raft.unreachable()).isEmpty();
     }
 
     @Test
     void shouldCloseFinishedStreamWhenAckTimeoutExpires() {
-        OutboundStream stream = bench.attach(sink);
-        bench.send(heartbeat(1));
+        OutboundStream stream = harness.attach(sink);
+        harness.send(heartbeat(1));
         stream.finish();
 
-        bench.fixture.scheduler.advance(Duration.ofSeconds(10));
-        bench.tick();
+        harness.fixture.scheduler.advance(Duration.ofSeconds(10));
+        harness.tick();
 
         assertThat(sink.closeCause()).hasMessageStartingWith("no acknowledgement for ");
-        assertThat(bench.events).hasSize(2).last().asString().startsWith("detached: no acknowledgement for ");
-        assertThat(bench.account().inDoubt()).isEqualTo(1);
+        assertThat(harness.events).hasSize(2).last().asString().startsWith("detached: no acknowledgement for ");
+        assertThat(harness.account().inDoubt()).isEqualTo(1);
     }
 
     @Test
     void shouldDetachWhenResponseEndsUnexpectedly() {
-        bench.attach(sink).responseEnded(RESET);
+        harness.attach(sink).responseEnded(RESET);
 
         assertThat(sink.closeCause()).isSameAs(RESET);
-        assertThat(bench.events).containsExactly("attached", "detached: connection reset");
+        assertThat(harness.events).containsExactly("attached", "detached: connection reset");
     }
 
     @Test
     void shouldKeepQueuedMessagesWhenPullStreamEndsGracefully() {
-        WriterBench pulled = new WriterBench(builder -> builder, false);
+        WriterHarness pulled = new WriterHarness(builder -> builder, false);
         pulled.attach(sink.completeManually(), false);
         pulled.offer(heartbeat(1));
         pulled.offer(heartbeat(2));
@@ -403,7 +403,7 @@ class StreamWriterPhaseTest {
 
     @Test
     void shouldDetachWhenPeerDoesNotRedialFinishedStream() {
-        WriterBench pulled = new WriterBench(builder -> builder.dialTimeout(Duration.ofSeconds(3)), false);
+        WriterHarness pulled = new WriterHarness(builder -> builder.dialTimeout(Duration.ofSeconds(3)), false);
         pulled.attach(sink, false);
         pulled.writer.finish();
         pulled.offer(heartbeat(1));

@@ -2,8 +2,8 @@ package dev.rafthttp.internal.peer.send;
 
 import static dev.rafthttp.fixture.TestMessages.app;
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
-import static dev.rafthttp.internal.peer.send.WriterBench.assertWritten;
-import static dev.rafthttp.internal.peer.send.WriterBench.framesIn;
+import static dev.rafthttp.internal.peer.send.WriterHarness.assertWritten;
+import static dev.rafthttp.internal.peer.send.WriterHarness.framesIn;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.DropReason;
@@ -19,53 +19,53 @@ class StreamWriterPullTest {
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(6);
     private static final Duration TICK = Duration.ofMillis(100);
 
-    private final WriterBench bench =
-            new WriterBench(builder -> builder.pullStreams(READ_TIMEOUT, Duration.ofMillis(100)), false);
+    private final WriterHarness harness =
+            new WriterHarness(builder -> builder.pullStreams(READ_TIMEOUT, Duration.ofMillis(100)), false);
     private final ScriptedSink sink = new ScriptedSink();
 
     private void tickFor(Duration time) {
         for (long ticks = time.dividedBy(TICK); ticks > 0; ticks--) {
-            bench.fixture.scheduler.advance(TICK);
-            bench.tick();
+            harness.fixture.scheduler.advance(TICK);
+            harness.tick();
         }
     }
 
     @Test
     void shouldDropMessagesUntilPeerDials() {
-        assertThat(bench.writer.isUsable()).isFalse();
+        assertThat(harness.writer.isUsable()).isFalse();
 
-        bench.offer(heartbeat(1));
+        harness.offer(heartbeat(1));
 
-        assertThat(bench.drops).containsExactly(new Drop(heartbeat(1), DropReason.STREAM_LOST));
+        assertThat(harness.drops).containsExactly(new Drop(heartbeat(1), DropReason.STREAM_LOST));
     }
 
     @Test
     void shouldWriteAfterPeerDials() {
-        bench.attach(sink, false);
+        harness.attach(sink, false);
 
-        bench.send(heartbeat(1));
+        harness.send(heartbeat(1));
 
         assertWritten(sink, heartbeat(1));
-        assertThat(bench.account().sent()).isEqualTo(1);
-        assertThat(bench.account().delivered()).isZero();
+        assertThat(harness.account().sent()).isEqualTo(1);
+        assertThat(harness.account().delivered()).isZero();
     }
 
     @Test
     void shouldDropQueueAndBecomeUnusableWhenStreamIsLost() {
-        OutboundStream stream = bench.attach(sink.completeManually(), false);
-        bench.send(heartbeat(1));
-        bench.offer(app(1));
+        OutboundStream stream = harness.attach(sink.completeManually(), false);
+        harness.send(heartbeat(1));
+        harness.offer(app(1));
 
         stream.close(RESET);
 
-        assertThat(bench.writer.isUsable()).isFalse();
-        assertThat(bench.drops).containsExactly(new Drop(app(1), DropReason.STREAM_LOST));
-        assertThat(bench.writer.status().queuedMessages()).isZero();
+        assertThat(harness.writer.isUsable()).isFalse();
+        assertThat(harness.drops).containsExactly(new Drop(app(1), DropReason.STREAM_LOST));
+        assertThat(harness.writer.status().queuedMessages()).isZero();
     }
 
     @Test
     void shouldWriteThreeLinkHeartbeatsPerReadTimeoutWhenIdle() {
-        bench.attach(sink, false);
+        harness.attach(sink, false);
 
         tickFor(READ_TIMEOUT.multipliedBy(10));
 
@@ -74,36 +74,36 @@ class StreamWriterPullTest {
 
     @Test
     void shouldStayAttachedWhenNothingIsAcknowledged() {
-        bench.attach(sink, false);
+        harness.attach(sink, false);
 
         tickFor(READ_TIMEOUT.multipliedBy(10));
 
         assertThat(sink.closeCause()).isNull();
-        assertThat(bench.writer.isAttached()).isTrue();
+        assertThat(harness.writer.isAttached()).isTrue();
     }
 
     @Test
     void shouldCloseStreamWhenWriteExceedsReadTimeout() {
-        bench.attach(sink.completeManually(), false);
-        bench.send(heartbeat(1));
+        harness.attach(sink.completeManually(), false);
+        harness.send(heartbeat(1));
 
         tickFor(READ_TIMEOUT.minus(TICK));
         assertThat(sink.closeCause()).isNull();
         tickFor(TICK);
 
         assertThat(sink.closeCause()).hasMessage("write stalled for 6001 ms");
-        assertThat(bench.writer.isAttached()).isFalse();
+        assertThat(harness.writer.isAttached()).isFalse();
     }
 
     @Test
     void shouldKeepStreamWhenEachWriteCompletesInTime() {
-        bench.attach(sink.completeManually(), false);
-        bench.send(heartbeat(1));
+        harness.attach(sink.completeManually(), false);
+        harness.send(heartbeat(1));
 
         for (int i = 2; i <= 10; i++) {
             tickFor(READ_TIMEOUT.minus(TICK));
-            bench.offer(heartbeat(i));
-            bench.succeed(sink);
+            harness.offer(heartbeat(i));
+            harness.succeed(sink);
         }
 
         assertThat(sink.closeCause()).isNull();
@@ -112,30 +112,30 @@ class StreamWriterPullTest {
     @Test
     void shouldCloseOldStreamWhenPeerRedials() {
         ScriptedSink newer = new ScriptedSink();
-        bench.attach(sink, false);
+        harness.attach(sink, false);
 
-        bench.attach(newer, false);
-        bench.send(heartbeat(1));
+        harness.attach(newer, false);
+        harness.send(heartbeat(1));
 
         assertThat(sink.closeCause()).hasMessageContaining("replaced");
         assertWritten(newer, heartbeat(1));
-        assertThat(bench.events).hasSize(3);
+        assertThat(harness.events).hasSize(3);
     }
 
     @Test
     void shouldCloseStreamWhenDetached() {
-        bench.attach(sink, false);
+        harness.attach(sink, false);
 
-        bench.writer.detach(RESET);
+        harness.writer.detach(RESET);
 
         assertThat(sink.closeCause()).isSameAs(RESET);
-        assertThat(bench.events).containsExactly("attached", "detached: connection reset");
+        assertThat(harness.events).containsExactly("attached", "detached: connection reset");
     }
 
     @Test
     void shouldIgnoreDetachWhenNoStreamIsAttached() {
-        bench.writer.detach(RESET);
+        harness.writer.detach(RESET);
 
-        assertThat(bench.events).isEmpty();
+        assertThat(harness.events).isEmpty();
     }
 }

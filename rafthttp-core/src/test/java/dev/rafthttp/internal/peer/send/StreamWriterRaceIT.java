@@ -61,8 +61,8 @@ class StreamWriterRaceIT {
             ScriptedSink one = new ScriptedSink();
             ScriptedSink two = new ScriptedSink();
             race(
-                    () -> WriterBench.attach(writer, one, new MessageEncoder(), true),
-                    () -> WriterBench.attach(writer, two, new MessageEncoder(), true));
+                    () -> WriterHarness.attach(writer, one, new MessageEncoder(), true),
+                    () -> WriterHarness.attach(writer, two, new MessageEncoder(), true));
             writer.offer(new QueuedMessage(Envelope.of(message)));
             writer.flush();
 
@@ -70,7 +70,7 @@ class StreamWriterRaceIT {
             ScriptedSink replaced = kept == one ? two : one;
             assertThat(replaced.closeCause()).as("round %d", i).isNotNull();
             assertThat(kept.closeCause()).as("round %d", i).isNull();
-            WriterBench.assertWritten(kept, message);
+            WriterHarness.assertWritten(kept, message);
         }
     }
 
@@ -80,7 +80,7 @@ class StreamWriterRaceIT {
             StreamWriter writer = writer();
             ScriptedSink sink = new ScriptedSink();
             race(
-                    () -> WriterBench.attach(writer, sink, new MessageEncoder(), true),
+                    () -> WriterHarness.attach(writer, sink, new MessageEncoder(), true),
                     () -> writer.close(new PeerUnreachableException("removed")));
 
             assertThat(sink.closeCause()).as("round %d", i).hasMessage("removed");

@@ -210,7 +210,7 @@ class StreamWriterStressIT {
 
     private void attach(RandomSink sink) {
         stats.lastSink = sink;
-        sink.stream = WriterBench.attach(writer, sink, new MessageEncoder(), true);
+        sink.stream = WriterHarness.attach(writer, sink, new MessageEncoder(), true);
     }
 
     private boolean isSettled() {

@@ -29,7 +29,7 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /** Test harness for the message lane's {@link StreamWriter} with scripted collaborators. */
-public final class WriterBench {
+public final class WriterHarness {
     /** Idle time after which a lane is no longer considered busy. */
     public static final Duration REST = Duration.ofMillis(1);
 
@@ -39,21 +39,21 @@ public final class WriterBench {
     public final List<String> events;
     public final List<Drop> drops;
 
-    public WriterBench() {
+    public WriterHarness() {
         this(builder -> builder);
     }
 
-    public WriterBench(UnaryOperator<TestConfig> changes) {
+    public WriterHarness(UnaryOperator<TestConfig> changes) {
         this(changes, true);
     }
 
     /** Creates a harness. {@code dialed} is true if the local member dials the lane's streams. */
-    public WriterBench(UnaryOperator<TestConfig> changes, boolean dialed) {
+    public WriterHarness(UnaryOperator<TestConfig> changes, boolean dialed) {
         this(changes, dialed, env -> new RecordingStats(env.raft, env.metrics, env.scheduler, Runnable::run));
     }
 
     /** Creates a harness that uses the given factory to create its {@code RecordingStats}. */
-    public WriterBench(
+    public WriterHarness(
             UnaryOperator<TestConfig> changes, boolean dialed, Function<PeerFixture, RecordingStats> statsFactory) {
         stats = statsFactory.apply(fixture);
         events = stats.events;

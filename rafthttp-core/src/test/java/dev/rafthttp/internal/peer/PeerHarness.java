@@ -23,7 +23,7 @@ import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.peer.receive.InboundStream;
 import dev.rafthttp.internal.peer.receive.StreamReceiver;
 import dev.rafthttp.internal.peer.send.OutboundStream;
-import dev.rafthttp.internal.peer.send.WriterBench;
+import dev.rafthttp.internal.peer.send.WriterHarness;
 import dev.rafthttp.raftpb.Message;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -37,7 +37,7 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /** Test harness for a {@link Peer} with scripted collaborators. */
-public final class PeerBench {
+public final class PeerHarness {
     public static final MemberId ID = new MemberId(TestMessages.REMOTE);
     public static final URI URL = URI.create("http://peer:2380");
 
@@ -50,20 +50,20 @@ public final class PeerBench {
     public final ScriptedPoster poster = new ScriptedPoster();
     public final Peer peer;
 
-    public PeerBench() {
+    public PeerHarness() {
         this(builder -> builder, false);
     }
 
-    public PeerBench(UnaryOperator<TestConfig> changes, boolean remote) {
+    public PeerHarness(UnaryOperator<TestConfig> changes, boolean remote) {
         this(changes, Dialect.PUSH, remote);
     }
 
-    public PeerBench(UnaryOperator<TestConfig> changes, Dialect dialect, boolean remote) {
+    public PeerHarness(UnaryOperator<TestConfig> changes, Dialect dialect, boolean remote) {
         peer = new Peer(fixture.environment(changes), ID, List.of(URL), dialect, remote, poster);
     }
 
     /** Creates a harness whose peer runs asynchronous tasks on {@code executor}. */
-    public PeerBench(Executor executor) {
+    public PeerHarness(Executor executor) {
         peer = new Peer(
                 fixture.environment(builder -> builder, executor), ID, List.of(URL), Dialect.PUSH, false, poster);
     }
@@ -72,7 +72,7 @@ public final class PeerBench {
         FrameEncoder encoder = type == StreamType.MSGAPP
                 ? new MsgAppV2Encoder(TestMessages.LOCAL, TestMessages.REMOTE, FrameLimits.DEFAULT)
                 : new MessageEncoder();
-        OutboundStream stream = WriterBench.attach(peer.writer(type), sink, encoder, true);
+        OutboundStream stream = WriterHarness.attach(peer.writer(type), sink, encoder, true);
         rest();
         return stream;
     }
@@ -130,7 +130,7 @@ public final class PeerBench {
 
     /** Returns the labels of the messages successfully written to a message stream. */
     public static List<String> writtenTo(ScriptedSink sink) {
-        return WriterBench.framesIn(sink).messages().stream()
+        return WriterHarness.framesIn(sink).messages().stream()
                 .map(TestMessages::label)
                 .toList();
     }
