@@ -135,7 +135,7 @@ final class HttpBatches implements BatchSender.Transport {
                 ResponseErrors.announcedVersion(response)
                         .map(InternalEvent.VersionAnnounced::new)
                         .ifPresent(peer.events()::emit);
-                peer.limitsAnnounced(StreamLimits.parse(response.getHeaders()::get));
+                peer.streams().limitsAnnounced(StreamLimits.parse(response.getHeaders()::get));
                 reader = Incarnation.of(response.getHeaders()::get);
 
                 outcome.negotiated(agreed, reader);

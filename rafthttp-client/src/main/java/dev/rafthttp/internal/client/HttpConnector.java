@@ -37,7 +37,7 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
     public DialedStream newBatches(StreamType type, URI url, DialedStream.Listener listener) {
         Checksums checksums = environment.config().checksums();
         HttpBatches batches = new HttpBatches(http, headers, peer, type, url, offer(url, listener), checksums);
-        return new BatchSender(environment, peer, type, batches, listener);
+        return new BatchSender(environment, peer.id(), peer.streams()::attach, type, batches, listener);
     }
 
     private Extensions offer(URI url, DialedStream.Listener listener) {

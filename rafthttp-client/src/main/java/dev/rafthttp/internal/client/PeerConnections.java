@@ -4,6 +4,7 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
@@ -21,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.eclipse.jetty.client.HttpClient;
 
 /** Holds a peer and its outbound components: stream dialers, poster, snapshot sender and prober. Thread-safe. */
@@ -53,7 +55,7 @@ final class PeerConnections {
                 http, headers, this::peer, environment.config().timers().readTimeout());
 
         peer = new Peer(environment, id, urls, dialect, remote, poster);
-        dialers = new Dialers(environment, new HttpConnector(environment, http, headers, peer), peer);
+        dialers = peer.newDialers(new HttpConnector(environment, http, headers, peer));
         prober = new Prober(environment, http, peer, dialers::isMisdirected);
         snapshots = new SnapshotSender(
                 environment, peer, snapshotRateLimiter, new HttpSnapshots(environment, http, headers, peer));
@@ -73,7 +75,7 @@ final class PeerConnections {
                 && envelope.group() != Envelope.NO_GROUP
                 && peer.dialect() == Dialect.PUSH
                 && isRemoteDialed.compareAndSet(false, true)) {
-            peer.expectStreams();
+            dialers.expectStreams();
             dialers.start();
         }
         return peer;
@@ -84,7 +86,7 @@ final class PeerConnections {
         AtomicLong received = new AtomicLong();
         Runnable check = () -> {
             long now = peer.stats().received();
-            if (received.getAndSet(now) == now && !peer.isInUse()) {
+            if (received.getAndSet(now) == now && !isInUse()) {
                 environment.executor().execute(task);
             }
         };
@@ -92,6 +94,12 @@ final class PeerConnections {
         if (peer.isClosed() || !peer.isRemote()) {
             idleCheck.cancel();
         }
+    }
+
+    /** Returns whether a stream that the peer dialed is open, or a snapshot is in flight. */
+    private boolean isInUse() {
+        return Stream.of(StreamType.values()).anyMatch(peer.streams()::hasStreamDialedByPeer)
+                || !peer.stats().snapshots().isEmpty();
     }
 
     Dialers dialers() {
@@ -140,7 +148,7 @@ final class PeerConnections {
         idleCheck.cancel();
         peer.announce();
         if (peer.dialect() == Dialect.PUSH) {
-            peer.expectStreams();
+            dialers.expectStreams();
         }
         startMonitoring();
     }
@@ -154,7 +162,7 @@ final class PeerConnections {
 
     /** Discards what waits for the previous node. In etcd's dialect, also dials the streams of the next one. */
     void nodeReplaced(boolean isRunning) {
-        peer.nodeReplaced();
+        peer.streams().nodeReplaced();
         if (isRunning && peer.dialect() == Dialect.ETCD && !peer.isRemote()) {
             dialers.start();
         }
@@ -162,7 +170,7 @@ final class PeerConnections {
 
     /** Closes the streams whose certificate no longer authenticates the peer. Has no effect if nothing has changed. */
     void closeUntrusted() {
-        peer.trustChecks().runAll();
+        peer.identity().recheckCertificates();
         dialers.closeInvalid();
     }
 

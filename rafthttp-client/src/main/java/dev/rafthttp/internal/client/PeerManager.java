@@ -296,7 +296,7 @@ public class PeerManager implements RaftTransport {
     public void reportBacklogFull(Envelope received) {
         PeerConnections from = peers.get(received.peer());
         if (from != null) {
-            from.peer().backlogFull(received);
+            from.peer().streams().backlogFull(received);
         }
     }
 
@@ -326,7 +326,7 @@ public class PeerManager implements RaftTransport {
         if (dialedLocally) {
             connections.dialers().abandon(type, cause);
         } else {
-            connections.peer().closeStream(type, direction, cause);
+            connections.peer().streams().closeStream(type, direction, cause);
         }
     }
 

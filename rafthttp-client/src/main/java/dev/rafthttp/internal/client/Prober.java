@@ -145,7 +145,7 @@ final class Prober {
                                     ? parseTime(getContentAsString(StandardCharsets.UTF_8))
                                     : Optional.empty();
                             if (peerTime.isPresent()) {
-                                peer.duplicates()
+                                peer.identity()
                                         .probed(Incarnation.of(
                                                 result.getResponse().getHeaders()::get));
                             }

@@ -88,7 +88,7 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
         request = new AbortableRequest(headers.prepare(http.newRequest(url), peer)
                 .path(Protocol.pullPath(type, environment.config().memberId()))
                 .headers(fields -> fields.put(Protocol.RAFT_TO, peer.id().toString()))
-                .headers(fields -> peer.ownLimits().writeTo(fields::put, Extensions.NONE))
+                .headers(fields -> peer.streams().ownLimits().writeTo(fields::put, Extensions.NONE))
                 // Disable Jetty's idle timeout. The receiver enforces its own read timeout, which it suspends during
                 // backpressure.
                 .idleTimeout(0, TimeUnit.MILLISECONDS)
@@ -143,8 +143,8 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
             return;
         }
         try {
-            StreamReceiver receiver = peer.inbound(type)
-                    .accept(recipient, this, environment.config().timers().readTimeout());
+            StreamReceiver receiver = peer.streams()
+                    .accept(type, recipient, this, environment.config().timers().readTimeout());
             accepted = receiver;
             Throwable closed = closeCause.get();
             if (closed != null) {

@@ -182,8 +182,8 @@ final class PushStream implements DialedStream, StreamSink {
             close(checksumError.get());
             return;
         }
-        peer.limitsAnnounced(StreamLimits.parse(response.getHeaders()::get));
-        OutboundStream stream = peer.attach(type, this, agreed, listener);
+        peer.streams().limitsAnnounced(StreamLimits.parse(response.getHeaders()::get));
+        OutboundStream stream = peer.streams().attach(type, this, agreed, listener);
         attached = stream;
         acknowledgements = new AcknowledgementReader(agreed, stream::acknowledged);
         Throwable cause = closeCause.get();

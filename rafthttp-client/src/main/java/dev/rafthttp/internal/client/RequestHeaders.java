@@ -59,7 +59,9 @@ final class RequestHeaders implements Consumer<HttpFields.Mutable> {
         return prepare(request, peer)
                 .method(HttpMethod.POST)
                 .headers(this::addSequence)
-                .headers(fields -> fields.put(Protocol.TO_INCARNATION, Objects.toString(peer.incarnation(), null)));
+                .headers(fields -> fields.put(
+                        Protocol.TO_INCARNATION,
+                        Objects.toString(peer.identity().incarnation(), null)));
     }
 
     /** Prepares a request whose result updates the peer's last known incarnation. */
@@ -68,13 +70,13 @@ final class RequestHeaders implements Consumer<HttpFields.Mutable> {
                 .headers(this)
                 .onResponseHeaders(response -> {
                     if (RejectionReason.isFromMember(cluster(), response.getHeaders()::get)) {
-                        peer.incarnationAnnounced(Incarnation.of(response.getHeaders()::get));
+                        peer.identity().incarnationAnnounced(Incarnation.of(response.getHeaders()::get));
                     }
                 })
                 .onResponseFailure((response, failure) -> {
                     // The peer may be restarting, and would then reject posts to its old incarnation.
                     if (failure instanceof ConnectException || failure.getCause() instanceof ConnectException) {
-                        peer.incarnationAnnounced(null);
+                        peer.identity().incarnationAnnounced(null);
                     }
                 });
     }

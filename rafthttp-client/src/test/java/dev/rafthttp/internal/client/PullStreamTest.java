@@ -90,7 +90,7 @@ class PullStreamTest {
         peer.awaitResponse(Lane.MSGAPP);
         peer.awaitResponse(Lane.MESSAGE);
 
-        int maxMessageBytes = manager.peers().all().get(0).ownLimits().maxMessageBytes();
+        int maxMessageBytes = manager.peers().all().get(0).streams().ownLimits().maxMessageBytes();
         for (String request : List.of(PULL_MSGAPP, PULL_MESSAGE)) {
             assertThat(peer.requests(request))
                     .singleElement()

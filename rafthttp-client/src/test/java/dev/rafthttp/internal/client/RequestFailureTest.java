@@ -6,7 +6,6 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
-import dev.rafthttp.internal.peer.dial.Dialers;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
@@ -105,7 +104,8 @@ class RequestFailureTest {
     void shouldRedialWhenDialThrows(Throwable failure) {
         RequestHeaders headers = new RequestHeaders(environment);
         try (LogLines log = LogLines.named("dev.rafthttp.internal.peer.dial.StreamDialer")) {
-            new Dialers(environment, new HttpConnector(environment, throwing(failure), headers, peer), peer).start();
+            peer.newDialers(new HttpConnector(environment, throwing(failure), headers, peer))
+                    .start();
             assertThat(requests).hasValue(2);
 
             fixture.scheduler.advance(environment.config().timers().redial().max());

@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.Dialect;
-import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -10,42 +9,30 @@ import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerStatus.MessageLimits;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.GroupFrames;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.health.PeerHealth;
-import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.MessageSize;
-import dev.rafthttp.internal.memory.Quota;
-import dev.rafthttp.internal.peer.common.DialedStream;
-import dev.rafthttp.internal.peer.common.Extensions;
-import dev.rafthttp.internal.peer.common.Incarnation;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.common.PeerEvents;
 import dev.rafthttp.internal.peer.common.RestartDetector;
-import dev.rafthttp.internal.peer.common.StreamCodecs;
 import dev.rafthttp.internal.peer.common.StreamLimits;
-import dev.rafthttp.internal.peer.common.StreamSink;
 import dev.rafthttp.internal.peer.common.UrlPicker;
+import dev.rafthttp.internal.peer.dial.Connector;
+import dev.rafthttp.internal.peer.dial.DialTarget;
+import dev.rafthttp.internal.peer.dial.Dialers;
 import dev.rafthttp.internal.peer.receive.DuplicateMemberDetector;
-import dev.rafthttp.internal.peer.receive.InboundLane;
-import dev.rafthttp.internal.peer.receive.Inbox;
-import dev.rafthttp.internal.peer.send.BlockSink;
+import dev.rafthttp.internal.peer.receive.PostReceiver;
 import dev.rafthttp.internal.peer.send.OrderedPosts;
-import dev.rafthttp.internal.peer.send.OutboundStream;
 import dev.rafthttp.internal.peer.send.Pipeline;
 import dev.rafthttp.internal.peer.send.Poster;
 import dev.rafthttp.internal.peer.send.StreamWriter;
-import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Mailbox;
-import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.PeerEvent;
 import java.net.URI;
 import java.time.Duration;
@@ -56,15 +43,16 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes each message for one member to a lane. Corresponds to etcd's {@code peer}, or to its {@code remote} if there
- * are no streams. This class also creates and closes the link's other components, which callers use directly. No
- * component performs I/O or owns a thread, so the same code runs on Jetty and in the simulation.
+ * The link to one member: {@linkplain #pick picks} the queue of each outbound message, and creates and closes the
+ * link's components. Corresponds to etcd's {@code peer}, or to its {@code remote} if there are no streams.
+ *
+ * <p>The link performs no I/O and owns no thread, so the same code runs on Jetty and in the simulation. The network
+ * code reports who is at the other end to {@link #identity}, attaches connections to {@link #streams}, and passes
+ * posted messages to {@link #posts}.
  *
  * <p>Thread-safe. Stream attachments, closes, timer ticks, acknowledgements and write completions are posted as events
  * to a {@link Mailbox}, which runs them one at a time. The state is owned as follows:
@@ -79,18 +67,44 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Peer {
     /**
-     * Maximum size of a MsgApp that may fall back to the message lane in etcd's dialect. Larger messages use the pipeline, where they
-     * cannot delay heartbeats.
+     * Maximum size of a MsgApp that may fall back to the message lane in etcd's dialect. Larger messages use the
+     * pipeline, where they cannot delay heartbeats.
      */
     private static final int MAX_FALLBACK_BYTES = 64 << 10;
+
+    /** Where a message is queued, and how it is then sent. */
+    private enum Route {
+        MSGAPP_STREAM(Lane.MSGAPP, StreamType.MSGAPP),
+        MESSAGE_STREAM(Lane.MESSAGE, StreamType.MESSAGE),
+        /** Waits in the msgapp writer's queue, from which {@link OrderedPosts} moves it to the pipeline. */
+        ORDERED_POST(Lane.PIPELINE, StreamType.MSGAPP),
+        POST(Lane.PIPELINE, null);
+
+        /** The lane that sends the message, and whose size limit applies. */
+        final Lane lane;
+
+        /** The writer that queues the message, or null if the pipeline does. */
+        final @Nullable StreamType writer;
+
+        Route(Lane lane, @Nullable StreamType writer) {
+            this.lane = lane;
+            this.writer = writer;
+        }
+
+        static Route of(Lane lane) {
+            return switch (lane) {
+                case MSGAPP -> MSGAPP_STREAM;
+                case MESSAGE -> MESSAGE_STREAM;
+                case PIPELINE -> POST;
+            };
+        }
+    }
 
     private final PeerEnvironment environment;
     private final MemberId id;
     private final Dialect dialect;
     private final UrlPicker urls;
     private final PeerEvents events;
-    private final Quota requests;
-    private final Quota unauthenticatedRequests;
     private final Mailbox mailbox;
     private final Mailbox bulk;
 
@@ -98,21 +112,16 @@ public final class Peer {
     private final StreamWriter message;
     private final Pipeline pipeline;
 
-    private final Inbox inbox;
-    private final InboundLane inboundMsgApp;
-    private final InboundLane inboundMessage;
-
+    private final PeerStreams streams;
+    private final PostReceiver posts;
+    private final PeerIdentity identity;
+    private final DialTarget dialTarget;
     private final Watchdog watchdog;
-    private final DuplicateMemberDetector duplicates;
-    private final RestartDetector restarts = new RestartDetector(this::incarnation);
-    private final TrustChecks trustChecks = new TrustChecks();
 
+    private final AtomicBoolean isHeartbeatFlushScheduled = new AtomicBoolean();
     private volatile boolean remote;
     private volatile boolean closed;
     private volatile boolean isCloseComplete;
-    private final AtomicBoolean isHeartbeatFlushScheduled = new AtomicBoolean();
-    private volatile StreamLimits peerLimits = StreamLimits.UNSTATED;
-    private final AtomicReference<@Nullable StreamLimits> ownLimits = new AtomicReference<>();
 
     /**
      * @param remote whether the member is a remote, which is initially neither probed nor dialed
@@ -126,9 +135,6 @@ public final class Peer {
         this.dialect = dialect;
         this.remote = remote;
         this.urls = new UrlPicker(urls);
-        this.requests = environment.memory().requests().newShare(id);
-        this.unauthenticatedRequests =
-                environment.memory().unauthenticatedRequests().newShare(id);
         this.events = new PeerEvents(
                 config,
                 id,
@@ -138,22 +144,23 @@ public final class Peer {
                 environment.scheduler(),
                 environment.hooks().outageLevel());
         this.mailbox = new Mailbox(environment.writeScheduler()::executeUrgent);
-
         this.bulk = new Mailbox(environment.writeScheduler()::executeBulk);
-        boolean dials = !remote && dialect == Dialect.PUSH;
+
+        RestartDetector restarts = new RestartDetector(() -> identity().incarnation());
         this.pipeline =
                 new Pipeline(config, environment.scheduler(), bulk, poster, this.urls, events, restarts::nodeActive);
-        OrderedPosts posts = dialect == Dialect.PUSH ? new OrderedPosts(pipeline, bulk, events) : null;
-        this.msgApp = new StreamWriter(StreamType.MSGAPP, dials, environment, bulk, events, posts);
+        boolean dials = !remote && dialect == Dialect.PUSH;
+        OrderedPosts fallback = dialect == Dialect.PUSH ? new OrderedPosts(pipeline, bulk, events) : null;
+        this.msgApp = new StreamWriter(StreamType.MSGAPP, dials, environment, bulk, events, fallback);
         this.message = new StreamWriter(StreamType.MESSAGE, dials, environment, mailbox, events, null);
 
-        this.inbox = new Inbox(id, environment, events, restarts, this::backlogFull);
-        this.inboundMsgApp = new InboundLane(StreamType.MSGAPP, environment, mailbox, inbox, events, this::ownLimits);
-        this.inboundMessage = new InboundLane(StreamType.MESSAGE, environment, mailbox, inbox, events, this::ownLimits);
-
-        this.watchdog = new Watchdog(environment, this);
-        this.duplicates = new DuplicateMemberDetector(
-                this::hasStreamDialedByPeer, () -> dialect == Dialect.PUSH && inboundMessage.isAlive());
+        this.streams = new PeerStreams(environment, dialect, events, mailbox, msgApp, message, pipeline, restarts);
+        this.posts = new PostReceiver(environment, events, streams.inbox());
+        var duplicates = new DuplicateMemberDetector(streams::hasStreamDialedByPeer, streams::isPeerPushing);
+        this.identity = new PeerIdentity(pipeline, restarts, duplicates);
+        this.dialTarget =
+                new DialTarget(id, dialect, this.urls, events, mailbox, msgApp, message, restarts, duplicates);
+        this.watchdog = new Watchdog(environment, this, mailbox);
     }
 
     /** Queues a message and flushes its lane. Never blocks or throws. */
@@ -169,21 +176,49 @@ public final class Peer {
      */
     public boolean enqueue(Envelope envelope) {
         QueuedMessage queued = new QueuedMessage(envelope);
-        Lane lane = lane(envelope, queued.size());
-        DropReason rejected = rejection(envelope, lane, queued.size());
-        if (rejected == null) {
-            return offer(queued, lane);
+        Route route = pick(envelope, queued.size());
+        DropReason rejected = rejection(envelope, route.lane, queued.size());
+        if (rejected != null) {
+            drop(envelope, route.lane, rejected);
+            return false;
         }
-        if (rejected == DropReason.TOO_LARGE) {
-            events.emit(events.tooLarge(
-                    lane,
-                    envelope,
-                    maxBytes(lane),
-                    maxBytes(lane) < environment.config().maxMessageBytes()));
-        } else {
-            events.dropped(lane, envelope, rejected);
+        if (route.writer == null) {
+            return pipeline.offer(queued);
         }
-        return false;
+        StreamWriter writer = streams.writer(route.writer);
+        if (envelope.group() != Envelope.NO_GROUP && !writer.isUsable()) {
+            // A post cannot carry a group's message, so there is no fallback.
+            drop(envelope, route.lane, DropReason.UNREACHABLE);
+            return false;
+        }
+        return writer.offer(queued);
+    }
+
+    /** Chooses the queue of a message, given the streams that are usable now. Corresponds to etcd's {@code pick}. */
+    private Route pick(Envelope envelope, int bytes) {
+        MessageType type = envelope.message().getType();
+        if (envelope.group() != Envelope.NO_GROUP) {
+            return Route.of(Lane.inGroup(type));
+        }
+        if (closed) {
+            // The message will be dropped, so the route only determines which drop counter is incremented.
+            return remote ? Route.POST : Route.of(Lane.of(type));
+        }
+        if (type == MessageType.MsgSnap) {
+            return Route.POST;
+        }
+        if (type == MessageType.MsgApp) {
+            if (msgApp.isUsable()) {
+                return Route.MSGAPP_STREAM;
+            }
+            if (dialect == Dialect.PUSH) {
+                return Route.ORDERED_POST;
+            }
+            if (bytes > MAX_FALLBACK_BYTES) {
+                return Route.POST;
+            }
+        }
+        return message.isUsable() ? Route.MESSAGE_STREAM : Route.POST;
     }
 
     /**
@@ -218,51 +253,30 @@ public final class Peer {
      */
     public CompletionStage<Void> sendWithBackpressure(Envelope envelope) {
         QueuedMessage queued = new QueuedMessage(envelope);
-        Lane lane = lane(envelope, queued.size());
-        if (lane == Lane.PIPELINE
+        Route route = pick(envelope, queued.size());
+        if (route.lane == Lane.PIPELINE
                 || envelope.group() != Envelope.NO_GROUP
-                || rejection(envelope, lane, queued.size()) != null) {
+                || rejection(envelope, route.lane, queued.size()) != null) {
             send(envelope);
             return RaftCallback.ACCEPTED;
         }
-        return (lane == Lane.MSGAPP ? msgApp : message).put(queued);
+        return streams.writer(Objects.requireNonNull(route.writer)).put(queued);
     }
 
-    /** Returns a condition that holds while the message's lane is the same, and its queue has not been discarded. */
+    /** Returns a condition that holds while the message's route is the same, and no queue on it has been discarded. */
     public BooleanSupplier watchQueue(Envelope envelope) {
-        Lane lane = laneOf(envelope);
-        MessageQueue queue =
-                lane == Lane.PIPELINE ? pipeline.queue() : (lane == Lane.MSGAPP ? msgApp : message).queue();
-        long clears = queue.clears();
-        return () -> !isClosed() && laneOf(envelope) == lane && queue.clears() == clears;
+        int bytes = MessageSize.of(envelope.message());
+        Route route = pick(envelope, bytes);
+        long clears = clears(route);
+        return () -> !closed && pick(envelope, bytes) == route && clears(route) == clears;
     }
 
-    /** Returns the lane that a message would use now. */
-    public Lane laneOf(Envelope envelope) {
-        return lane(envelope, MessageSize.of(envelope.message()));
-    }
-
-    private Lane lane(Envelope envelope, int bytes) {
-        MessageType type = envelope.message().getType();
-        if (envelope.group() != Envelope.NO_GROUP) {
-            return Lane.inGroup(type);
-        }
-        if (isClosed()) {
-            // The message will be dropped, so the lane only determines which drop counter is incremented.
-            return remote ? Lane.PIPELINE : Lane.of(type);
-        }
-        if (type == MessageType.MsgApp && msgApp.isUsable()) {
-            return Lane.MSGAPP;
-        }
-        boolean prefersPipeline = type == MessageType.MsgSnap
-                || isOrdered(envelope)
-                || (type == MessageType.MsgApp && bytes > MAX_FALLBACK_BYTES);
-        return !prefersPipeline && message.isUsable() ? Lane.MESSAGE : Lane.PIPELINE;
-    }
-
-    /** Returns whether a message waits in the msgapp lane's queue even if it will be {@linkplain OrderedPosts posted}. */
-    private boolean isOrdered(Envelope envelope) {
-        return dialect == Dialect.PUSH && envelope.message().getType() == MessageType.MsgApp;
+    /** Returns how often the queues on a route have been discarded. */
+    private long clears(Route route) {
+        long ofWriter =
+                route.writer == null ? 0 : streams.writer(route.writer).queue().clears();
+        long ofPipeline = route.lane == Lane.PIPELINE ? pipeline.queue().clears() : 0;
+        return ofWriter + ofPipeline;
     }
 
     /** Returns the reason why a message cannot be sent on a lane, or null if it can be sent. */
@@ -282,134 +296,45 @@ public final class Peer {
      */
     int maxBytes(Lane lane) {
         int own = environment.config().maxMessageBytes();
-        return lane == Lane.PIPELINE ? Math.min(own, peerLimits.maxMessageBytes()) : own;
+        return lane == Lane.PIPELINE ? Math.min(own, streams.peerLimits().maxMessageBytes()) : own;
     }
 
-    private boolean offer(QueuedMessage queued, Lane lane) {
-        if (lane == Lane.PIPELINE) {
-            return isOrdered(queued.envelope()) ? msgApp.offer(queued) : pipeline.offer(queued);
-        }
-        StreamWriter writer = lane == Lane.MSGAPP ? msgApp : message;
-        Envelope envelope = queued.envelope();
-        if (envelope.group() != Envelope.NO_GROUP && !writer.isUsable()) {
-            events.dropped(lane, envelope, DropReason.UNREACHABLE);
-            return false;
-        }
-        return writer.offer(queued);
-    }
-
-    /**
-     * Records that a received group message was dropped because the backlog was full. The inbound lane reports the drop
-     * to the peer.
-     */
-    public void backlogFull(Envelope envelope) {
-        Lane lane = Lane.inGroup(envelope.message().getType());
-        (lane == Lane.MSGAPP ? inboundMsgApp : inboundMessage).groupDropped(envelope.group());
-        events.droppedReceived(lane, envelope, DropReason.BACKLOG_FULL);
-    }
-
-    /** Sets the peer's limits for streams that are attached from now on. */
-    public void limitsAnnounced(StreamLimits limits) {
-        peerLimits = limits;
-    }
-
-    /**
-     * Attaches an outbound stream without extensions, replacing the lane's current one.
-     *
-     * @param acknowledged whether the peer sends acknowledgements. If so, the stream fails when they stop arriving
-     */
-    public OutboundStream attach(StreamType type, StreamSink sink, boolean acknowledged) {
-        // A restarted peer may request its streams before it has responded to anything.
-        incarnationAnnounced(sink.reader());
-        return attach(type, sink, acknowledged, Extensions.NONE, null);
-    }
-
-    /**
-     * Attaches an outbound push stream, replacing the lane's current one.
-     *
-     * @param dial if not null, the stream is on standby until the dial's {@linkplain DialedStream.Listener#turn turn}
-     */
-    public OutboundStream attach(
-            StreamType type, StreamSink sink, Extensions extensions, DialedStream.@Nullable Listener dial) {
-        return attach(type, sink, true, extensions, dial);
-    }
-
-    private OutboundStream attach(
-            StreamType type,
-            StreamSink sink,
-            boolean acknowledged,
-            Extensions extensions,
-            DialedStream.@Nullable Listener dial) {
-        StreamSink wrapped =
-                extensions.hasBlocks() ? new BlockSink(sink, extensions, environment, stats(), type.lane()) : sink;
-        StreamLimits limits = new StreamLimits(
-                peerLimits.maxMessageBytes(),
-                Math.min(peerLimits.groupSlots(), ownLimits().groupSlots()));
-        FrameEncoder encoder = StreamCodecs.encoder(environment.config(), id, type, limits);
-        OutboundStream stream = writer(type).newStream(wrapped, encoder, acknowledged, extensions, limits);
-        Runnable attach = () -> {
-            stats().batched(type, sink.isBatched());
-            stats().negotiated(
-                            type.lane(),
-                            extensions.hasChecksums(),
-                            extensions.compression().map(Compression::name));
-            writer(type).attach(stream);
-        };
-        if (dial == null || Stages.isDone(dial.turn())) {
-            attach.run();
+    private void drop(Envelope envelope, Lane lane, DropReason reason) {
+        if (reason == DropReason.TOO_LARGE) {
+            int limit = maxBytes(lane);
+            boolean isPeersLimit = limit < environment.config().maxMessageBytes();
+            events.emit(events.tooLarge(lane, envelope, limit, isPeersLimit));
         } else {
-            writer(type).standBy(stream, dial::acknowledged);
-            CompletionStage<Void> turn = dial.turn();
-            turn.thenRun(attach);
-        }
-        return stream;
-    }
-
-    public boolean isAttached(StreamType type) {
-        return writer(type).isAttached();
-    }
-
-    /** Allows the lanes of a remote to queue messages. Called when its streams are about to be dialed. */
-    public void expectStreams() {
-        msgApp.expectDial();
-        message.expectDial();
-    }
-
-    /** Turns a remote into a peer. Its streams and queued messages are kept. */
-    public void promote() {
-        remote = false;
-    }
-
-    /** Detaches a lane after a failed dial, and switches to the peer's next URL. */
-    public void dialFailed(StreamType type, URI url, RaftTransportException cause, boolean isCanceled) {
-        urls.dialFailed(url);
-        var event = new PeerEvent.DialFailed(type, cause, isCanceled);
-        if (dialect == Dialect.ETCD && type == StreamType.MSGAPP) {
-            // The dialed stream is inbound. In the bulk mailbox, the event could be overtaken by the next StreamOpened.
-            msgApp.dialFailed();
-            events.emit(event);
-        } else {
-            writer(type).dialFailed(event);
+            events.dropped(lane, envelope, reason);
         }
     }
 
-    /** Closes a lane's stream in one direction, if there is one. */
-    public void closeStream(StreamType type, Direction direction, Throwable cause) {
-        if (direction == Direction.OUTBOUND) {
-            writer(type).detach(cause);
-        } else {
-            mailbox.execute(() -> inbound(type).closeStream(cause));
-        }
+    public PeerIdentity identity() {
+        return identity;
     }
 
-    private boolean hasStreamDialedByPeer(StreamType type) {
-        return dialect == Dialect.PUSH ? inbound(type).isOpen() : isAttached(type);
+    public PeerStreams streams() {
+        return streams;
+    }
+
+    public PostReceiver posts() {
+        return posts;
+    }
+
+    /** Creates the dialers that keep this peer's streams open. Call once. The caller starts and closes them. */
+    public Dialers newDialers(Connector connector) {
+        return new Dialers(environment, connector, dialTarget);
     }
 
     /** Starts link heartbeats and failure detection. Call once. */
     public void start() {
         announce();
         mailbox.execute(watchdog::start);
+    }
+
+    /** Turns a remote into a peer. Its streams and queued messages are kept. */
+    public void promote() {
+        remote = false;
     }
 
     /** Tells the listeners that the peer has started, or has been {@linkplain #promote promoted}. */
@@ -421,13 +346,6 @@ public final class Peer {
         }
     }
 
-    /** Closes the inbound streams and discards the backlog, if their Raft node has detached. */
-    public void nodeReplaced() {
-        inbox.discardStaleBacklog();
-        inboundMsgApp.closeIfStale();
-        inboundMessage.closeIfStale();
-    }
-
     /** Closes all streams and drops all queued messages. */
     public void close() {
         closed = true;
@@ -436,11 +354,11 @@ public final class Peer {
         msgApp.close(cause);
         message.close(cause);
         pipeline.close();
-        inbox.close();
+        streams.inbox().close();
         mailbox.execute(() -> {
             watchdog.stop();
-            inboundMsgApp.close(cause);
-            inboundMessage.close(cause);
+            streams.inbound(StreamType.MSGAPP).close(cause);
+            streams.inbound(StreamType.MESSAGE).close(cause);
             // Passing through both mailboxes orders the event after the close of every lane.
             bulk.execute(() -> {
                 isCloseComplete = true;
@@ -449,26 +367,12 @@ public final class Peer {
         });
     }
 
-    public boolean isClosed() {
-        return closed;
-    }
-
-    /** Returns whether a stream that the peer dialed is open, or a snapshot is in flight. */
-    public boolean isInUse() {
-        return Stream.of(StreamType.values()).anyMatch(this::hasStreamDialedByPeer)
-                || !stats().snapshots().isEmpty();
-    }
-
-    public Optional<Instant> activeSince() {
-        return health().activeSince();
-    }
-
     public PeerStatus status() {
         Map<Lane, LaneStatus> lanes = Map.of(
                 Lane.MSGAPP, msgApp.status(),
                 Lane.MESSAGE, message.status(),
                 Lane.PIPELINE, pipeline.status());
-        int peerMaxBytes = peerLimits.maxMessageBytes();
+        int peerMaxBytes = streams.peerLimits().maxMessageBytes();
         return new PeerStatus(
                 id,
                 urls.urls(),
@@ -485,6 +389,10 @@ public final class Peer {
                         : Optional.of(new MessageLimits(environment.config().maxMessageBytes(), peerMaxBytes)));
     }
 
+    public Optional<Instant> activeSince() {
+        return health().activeSince();
+    }
+
     public MemberId id() {
         return id;
     }
@@ -497,18 +405,12 @@ public final class Peer {
         return remote;
     }
 
+    public boolean isClosed() {
+        return closed;
+    }
+
     public UrlPicker urls() {
         return urls;
-    }
-
-    /** Returns the memory quota for this peer's requests. */
-    public Quota requests() {
-        return requests;
-    }
-
-    /** Returns this peer's share of {@link MemoryBudget#unauthenticatedRequests}. */
-    public Quota unauthenticatedRequests() {
-        return unauthenticatedRequests;
     }
 
     public PeerEvents events() {
@@ -523,66 +425,18 @@ public final class Peer {
         return events.health();
     }
 
-    public Inbox inbox() {
-        return inbox;
+    PeerEnvironment environment() {
+        return environment;
     }
 
-    public InboundLane inbound(StreamType type) {
-        return type == StreamType.MSGAPP ? inboundMsgApp : inboundMessage;
+    /** Visible for testing. */
+    Lane laneOf(Envelope envelope) {
+        return pick(envelope, MessageSize.of(envelope.message())).lane;
     }
 
-    /**
-     * Returns the limits for inbound streams. The limits depend on the number of peers, so they are computed on first
-     * use, after the other peers have been added.
-     */
-    public StreamLimits ownLimits() {
-        return Objects.requireNonNull(
-                ownLimits.updateAndGet(fixed -> fixed == null ? StreamLimits.of(environment.config()) : fixed));
-    }
-
-    public DuplicateMemberDetector duplicates() {
-        return duplicates;
-    }
-
-    public RestartDetector restarts() {
-        return restarts;
-    }
-
-    /** Records the incarnation that sent an authenticated request, or null if it states none, as with etcd. */
-    public void requested(@Nullable Incarnation sender) {
-        // A remote is not dialed, so only the rejection of the next post would reveal its new node. A request from
-        // another process proves nothing, because it may be late.
-        Incarnation known = incarnation();
-        if (known != null && known.precedes(sender)) {
-            incarnationAnnounced(sender);
-        }
-        restarts.requested(sender);
-    }
-
-    /** Returns the peer's last known incarnation, to which posts are addressed, or null if it is unknown. */
-    public @Nullable Incarnation incarnation() {
-        return pipeline.addressee();
-    }
-
-    /** Records the incarnation that the peer stated, or null if the peer states none or is not running. */
-    public void incarnationAnnounced(@Nullable Incarnation incarnation) {
-        pipeline.address(incarnation);
-    }
-
-    public TrustChecks trustChecks() {
-        return trustChecks;
-    }
-
-    public StreamWriter writer(StreamType type) {
-        return type == StreamType.MSGAPP ? msgApp : message;
-    }
-
-    public Mailbox mailbox() {
-        return mailbox;
-    }
-
-    MemoryBudget memory() {
-        return environment.memory();
+    /** Visible for testing. */
+    DialTarget dialTarget() {
+        return dialTarget;
     }
 
     @Override

@@ -82,7 +82,7 @@ public final class SnapshotDelivery {
             throw outage.get();
         }
         if (reason == null) {
-            Quota.Charge charge = peer.memory().snapshots().open();
+            Quota.Charge charge = peer.environment().memory().snapshots().open();
             try {
                 charge.reserve(MessageSize.heapBytes(m) + m.getSerializedSize());
                 return new SnapshotDelivery(group, m, peer, charge);
@@ -109,7 +109,7 @@ public final class SnapshotDelivery {
         this.group = group;
         this.message = message;
         this.charge = charge;
-        this.memory = peer.memory();
+        this.memory = peer.environment().memory();
         this.urls = peer.urls();
         this.url = urls.pick();
         this.events = peer.events();

@@ -7,6 +7,7 @@ import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.common.PeerEvents;
 import dev.rafthttp.internal.peer.receive.InboundLane;
 import dev.rafthttp.internal.peer.send.StreamWriter;
+import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 
 /**
@@ -33,6 +34,8 @@ final class Watchdog {
 
     private final PeerEnvironment environment;
     private final Peer peer;
+    private final PeerStreams streams;
+    private final Mailbox mailbox;
     private final long periodNanos;
     private final long readTimeoutNanos;
 
@@ -43,9 +46,11 @@ final class Watchdog {
     private long lastTickNanos;
     private int lateTicks;
 
-    Watchdog(PeerEnvironment environment, Peer peer) {
+    Watchdog(PeerEnvironment environment, Peer peer, Mailbox mailbox) {
         this.environment = environment;
         this.peer = peer;
+        this.streams = peer.streams();
+        this.mailbox = mailbox;
         this.periodNanos = environment.config().timers().tickPeriod().toNanos();
         this.readTimeoutNanos = environment.config().timers().readTimeout().toNanos();
     }
@@ -68,24 +73,24 @@ final class Watchdog {
         lateTicks = now - lastTickNanos > 2 * periodNanos ? lateTicks + 1 : 0;
         lastTickNanos = now;
         boolean mayTimeOut = lateTicks == 0 || lateTicks > MAX_LATE_TICKS;
-        InboundLane msgApp = peer.inbound(StreamType.MSGAPP);
-        InboundLane message = peer.inbound(StreamType.MESSAGE);
+        InboundLane msgApp = streams.inbound(StreamType.MSGAPP);
+        InboundLane message = streams.inbound(StreamType.MESSAGE);
         long inboundSilence = Math.min(msgApp.silenceNanos(now), message.silenceNanos(now));
         boolean isPeerSending = inboundSilence < readTimeoutNanos;
 
-        peer.writer(StreamType.MESSAGE).tick(now, mayTimeOut, isPeerSending);
-        peer.mailbox().execute(() -> {
+        streams.writer(StreamType.MESSAGE).tick(now, mayTimeOut, isPeerSending);
+        mailbox.execute(() -> {
             checkSilence(peer.dialect() == Dialect.PUSH ? ackSilenceNanos(now) : inboundSilence, mayTimeOut);
             msgApp.tick(now, mayTimeOut);
             message.tick(now, mayTimeOut);
         });
         // Tick the msgapp lane last, because its tick may write entries on this thread and would delay the other lanes.
-        peer.writer(StreamType.MSGAPP).tick(now, mayTimeOut, isPeerSending);
+        streams.writer(StreamType.MSGAPP).tick(now, mayTimeOut, isPeerSending);
     }
 
     private long ackSilenceNanos(long now) {
-        StreamWriter msgApp = peer.writer(StreamType.MSGAPP);
-        long message = peer.writer(StreamType.MESSAGE).silenceNanos(now);
+        StreamWriter msgApp = streams.writer(StreamType.MSGAPP);
+        long message = streams.writer(StreamType.MESSAGE).silenceNanos(now);
         return message == NO_STREAM ? msgApp.unusualSilenceNanos(now) : Math.min(message, msgApp.silenceNanos(now));
     }
 

@@ -136,7 +136,7 @@ final class InboundUpload {
         group = offer.group();
         term = offer.term();
         index = offer.index();
-        recipient = sender.inbox().recipient();
+        recipient = environment.node().recipient();
         path = directory.pathOf(sender.id(), offer);
         directory.acquire(path);
         try {
@@ -364,9 +364,9 @@ final class InboundUpload {
         CompletionStage<Void> outcome;
         try {
             Message message = extract(charge, staged.file());
-            sender.inbox().acceptPost(message);
+            sender.posts().countReceived(message);
             owner.execute(() -> beginWait(staged));
-            outcome = staged.deliver(sender.inbox(), recipient, new Envelope(sender.id(), group, message), inline);
+            outcome = staged.deliver(sender.posts(), recipient, new Envelope(sender.id(), group, message), inline);
         } catch (IOException | RuntimeException | Error e) {
             outcome = CompletableFuture.failedStage(e);
         }
@@ -432,7 +432,7 @@ final class InboundUpload {
         } catch (IOException | FrameTooLargeException e) {
             throw new SnapshotRejectedException(RejectionReason.SNAPSHOT_NO_MESSAGE, String.valueOf(e.getMessage()));
         }
-        Optional<DropReason> violation = sender.inbox().checkSnapshot(group, message);
+        Optional<DropReason> violation = sender.posts().checkSnapshot(group, message);
         if (violation.isPresent()) {
             throw new SnapshotRejectedException(
                     RejectionReason.of(violation.get()), violation.get().label());

@@ -193,7 +193,7 @@ public final class SnapshotSender {
         private final FileSnapshotStore.Key key;
         private final boolean inline;
         private final Runnable onWaiting;
-        private final @Nullable Incarnation addressee = peer.incarnation();
+        private final @Nullable Incarnation addressee = peer.identity().incarnation();
         private final CompletableFuture<Boolean> outcome = new CompletableFuture<>();
 
         // Guarded by this.
@@ -223,7 +223,7 @@ public final class SnapshotSender {
 
         void start() {
             delivery.chargeBuffer(BodyWriter.BUFFER_BYTES);
-            Incarnation current = peer.incarnation();
+            Incarnation current = peer.identity().incarnation();
             if (addressee != null && current != null && !addressee.equals(current)) {
                 fail(new PeerUnreachableException("cannot send snapshot" + LogText.ofGroup(group()) + " to peer "
                         + peer.id() + ": its Raft node restarted while the snapshot was queued"));

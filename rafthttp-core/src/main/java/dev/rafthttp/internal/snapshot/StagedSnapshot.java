@@ -4,7 +4,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.internal.config.SnapshotFileCallback;
 import dev.rafthttp.internal.peer.common.LocalNode.Recipient;
-import dev.rafthttp.internal.peer.receive.Inbox;
+import dev.rafthttp.internal.peer.receive.PostReceiver;
 import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Interrupts;
@@ -137,15 +137,15 @@ public final class StagedSnapshot {
     }
 
     /** Passes the complete file to the receiver. Never throws. Call {@link #discard} when the stage completes. */
-    public CompletionStage<Void> deliver(Inbox inbox, Recipient recipient, Envelope snapshot, boolean inline) {
+    public CompletionStage<Void> deliver(PostReceiver posts, Recipient recipient, Envelope snapshot, boolean inline) {
         try {
-            if (inbox.requireNode(recipient, snapshot) instanceof SnapshotFileCallback node) {
+            if (posts.requireNode(recipient, snapshot) instanceof SnapshotFileCallback node) {
                 channel = FileChannel.open(file);
                 return node.processFile(snapshot, source(this::discard), inline);
             }
             return Objects.requireNonNull(
                     Interrupts.callUserCode(
-                            () -> receiver.receive(snapshot, file, stored -> process(inbox, recipient, stored))),
+                            () -> receiver.receive(snapshot, file, stored -> process(posts, recipient, stored))),
                     "SnapshotReceiver.receive returned null");
         } catch (IOException e) {
             return CompletableFuture.failedStage(SnapshotRejectedException.notSaved(e));
@@ -155,10 +155,10 @@ public final class StagedSnapshot {
     }
 
     /** Passes the message to Raft. The node may have detached while the receiver was storing the data. */
-    private static CompletionStage<Void> process(Inbox inbox, Recipient recipient, Envelope snapshot) {
+    private static CompletionStage<Void> process(PostReceiver posts, Recipient recipient, Envelope snapshot) {
         try {
             return Interrupts.callUserCode(
-                    () -> inbox.requireNode(recipient, snapshot).processSnapshot(snapshot));
+                    () -> posts.requireNode(recipient, snapshot).processSnapshot(snapshot));
         } catch (Exception | Error e) {
             return CompletableFuture.failedStage(e);
         }

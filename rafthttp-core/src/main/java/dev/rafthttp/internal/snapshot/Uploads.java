@@ -153,7 +153,7 @@ public final class Uploads {
                     RejectionReason.INVALID_UPLOAD,
                     "cannot accept snapshot" + LogText.ofGroup(offer.group()) + ": groups are disabled");
         }
-        if (offer.inline() && sender.inbox().recipient().declinesInlineSnapshots()) {
+        if (offer.inline() && environment.node().recipient().declinesInlineSnapshots()) {
             throw new SnapshotRejectedException(
                     RejectionReason.NOT_FOUND, "this member does not accept inline snapshot uploads");
         }
@@ -169,7 +169,7 @@ public final class Uploads {
 
     private InboundUpload begin(Peer sender, Offer offer) throws IOException {
         Optional<PeerUnreachableException> outage =
-                sender.inbox().recipient().fileReader().flatMap(node -> node.outage(sender.id()));
+                environment.node().recipient().fileReader().flatMap(node -> node.outage(sender.id()));
         if (outage.isPresent()) {
             throw new SnapshotRejectedException(RejectionReason.NO_NODE, Failures.brief(outage.get()));
         }

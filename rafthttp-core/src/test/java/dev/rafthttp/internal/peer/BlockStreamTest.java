@@ -108,8 +108,8 @@ class BlockStreamTest {
         assertThat(deflate.nativeBytes()).as("after close").isZero();
 
         harness.peer
-                .inbound(StreamType.MESSAGE)
-                .acceptBatches(harness.peer.inbox().recipient(), "id", null, extensions);
+                .streams()
+                .acceptBatches(StreamType.MESSAGE, PeerParts.recipient(harness.peer), "id", null, extensions);
         harness.pass(2_000);
         assertThat(deflate.nativeBytes()).as("after the idle timeout").isZero();
 
@@ -145,8 +145,8 @@ class BlockStreamTest {
         List<Object> responses = new ArrayList<>();
 
         harness.peer
-                .inbound(StreamType.MESSAGE)
-                .acceptBatches(harness.peer.inbox().recipient(), "id", null, extensions)
+                .streams()
+                .acceptBatches(StreamType.MESSAGE, PeerParts.recipient(harness.peer), "id", null, extensions)
                 .receive(new Batch(0, Batch.Position.MIDDLE, body), new BatchReceiver.Responder() {
                     @Override
                     public void respond(Batch.Response response) {
@@ -164,7 +164,7 @@ class BlockStreamTest {
     }
 
     private OutboundStream attach(ScriptedSink to) {
-        OutboundStream stream = harness.peer.attach(StreamType.MESSAGE, to, extensions, null);
+        OutboundStream stream = harness.peer.streams().attach(StreamType.MESSAGE, to, extensions, null);
         harness.settle();
         harness.rest();
         return stream;
@@ -172,8 +172,14 @@ class BlockStreamTest {
 
     private StreamReceiver accept(InboundStream stream) {
         return harness.peer
-                .inbound(StreamType.MESSAGE)
-                .accept(harness.peer.inbox().recipient(), stream, PeerHarness.MAX_SILENCE, null, extensions);
+                .streams()
+                .accept(
+                        StreamType.MESSAGE,
+                        PeerParts.recipient(harness.peer),
+                        stream,
+                        PeerHarness.MAX_SILENCE,
+                        null,
+                        extensions);
     }
 
     private byte[] written(Message... messages) {

@@ -63,7 +63,7 @@ class EventAfterStateTest {
     }
 
     private OutboundStream attach() {
-        return peer.attach(StreamType.MESSAGE, new ScriptedSink().readBy(null), true);
+        return peer.streams().attach(StreamType.MESSAGE, new ScriptedSink().readBy(null), true);
     }
 
     private void assertEmptyAfterOneDrop(DropReason reason) {
@@ -80,7 +80,8 @@ class EventAfterStateTest {
         send(MessageType.MsgHeartbeat);
         observe(PeerEvent.DialFailed.class, Lane.MESSAGE);
 
-        peer.mailbox().execute(() -> peer.dialFailed(StreamType.MESSAGE, PeerHarness.URL, CUT, false));
+        PeerParts.mailbox(peer)
+                .execute(() -> PeerParts.dialFailed(peer, StreamType.MESSAGE, PeerHarness.URL, CUT, false));
 
         assertEmptyAfterOneDrop(DropReason.STREAM_LOST);
     }
@@ -114,7 +115,7 @@ class EventAfterStateTest {
         peer.enqueue(message(MessageType.MsgHeartbeat));
         observe(PeerEvent.Closed.class, Lane.MESSAGE);
 
-        peer.mailbox().execute(peer::close);
+        PeerParts.mailbox(peer).execute(peer::close);
 
         assertEmptyAfterOneDrop(DropReason.CLOSED);
         assertThat(seen.get(0).attached()).isFalse();
@@ -122,7 +123,7 @@ class EventAfterStateTest {
 
     @Test
     void shouldNotCountDroppedMessageAsInFlight() {
-        peer.limitsAnnounced(new StreamLimits(1024, StreamLimits.UNSTATED.groupSlots()));
+        peer.streams().limitsAnnounced(new StreamLimits(1024, StreamLimits.UNSTATED.groupSlots()));
         attach();
         observe(PeerEvent.Dropped.class, Lane.MESSAGE);
 
@@ -146,7 +147,7 @@ class EventAfterStateTest {
 
     @Test
     void shouldDropWaitingAppendsBeforePostIsInDoubt() {
-        peer.dialFailed(StreamType.MSGAPP, PeerHarness.URL, CUT, false);
+        PeerParts.dialFailed(peer, StreamType.MSGAPP, PeerHarness.URL, CUT, false);
         send(MessageType.MsgApp);
         send(MessageType.MsgApp);
         observe(PeerEvent.InDoubt.class, Lane.MSGAPP);

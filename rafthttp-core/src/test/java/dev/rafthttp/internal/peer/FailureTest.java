@@ -129,7 +129,7 @@ class FailureTest {
     }
 
     private void attach(Peer peer, StreamSink to, FrameEncoder encoder) {
-        WriterHarness.attach(peer.writer(StreamType.MESSAGE), to, encoder, true);
+        WriterHarness.attach(PeerParts.writer(peer, StreamType.MESSAGE), to, encoder, true);
         rest();
     }
 
@@ -167,8 +167,12 @@ class FailureTest {
         Peer peer = peer(fixture.metrics, coupler, fixture.executor);
         List<Throwable> causes = new ArrayList<>();
 
-        peer.inbound(StreamType.MESSAGE)
-                .accept(peer.inbox().recipient(), new ScriptedInbound(causes::add), Duration.ofSeconds(3))
+        peer.streams()
+                .accept(
+                        StreamType.MESSAGE,
+                        PeerParts.recipient(peer),
+                        new ScriptedInbound(causes::add),
+                        Duration.ofSeconds(3))
                 .begin();
 
         assertThat(causes).containsExactly(failure);
@@ -185,8 +189,8 @@ class FailureTest {
             assertThat(each.closeCause()).isNotNull();
             assertThat(peer.activeSince()).isEmpty();
         }
-        peer.writer(StreamType.MESSAGE).dialFailed();
-        peer.writer(StreamType.MSGAPP).dialFailed();
+        PeerParts.writer(peer, StreamType.MESSAGE).dialFailed();
+        PeerParts.writer(peer, StreamType.MSGAPP).dialFailed();
         poster.endAtOnce(Poster.Outcome::delivered);
         for (int i = 0; i < 20; i++) {
             send(peer, heartbeat(i));
@@ -196,8 +200,8 @@ class FailureTest {
             send(peer, heartbeat(i));
         }
         assertThat(poster.posts()).hasSize(40);
-        StreamReceiver receiver = peer.inbound(StreamType.MESSAGE)
-                .accept(peer.inbox().recipient(), new ScriptedInbound(), Duration.ofSeconds(3));
+        StreamReceiver receiver = peer.streams()
+                .accept(StreamType.MESSAGE, PeerParts.recipient(peer), new ScriptedInbound(), Duration.ofSeconds(3));
         receiver.receive(PeerHarness.frames(heartbeat(7), heartbeat(8)));
         receiver.close(new IOException("reset"));
         assertThat(fixture.raft.processed()).hasSize(2);
@@ -306,8 +310,8 @@ class FailureTest {
     @FieldSource("FAILURES")
     void shouldPostNextMessageWhenPosterThrows(Throwable failure) {
         Peer peer = peer();
-        peer.writer(StreamType.MESSAGE).dialFailed();
-        peer.writer(StreamType.MSGAPP).dialFailed();
+        PeerParts.writer(peer, StreamType.MESSAGE).dialFailed();
+        PeerParts.writer(peer, StreamType.MSGAPP).dialFailed();
         poster.endAtOnce(outcome -> FailureTest.<RuntimeException>sneakyThrow(failure));
 
         for (int i = 0; i < 20; i++) {
@@ -351,7 +355,7 @@ class FailureTest {
                 FailureTest.<RuntimeException>sneakyThrow(failure);
             }
         };
-        WriterHarness.attach(peer.writer(StreamType.MSGAPP), broken, new MessageEncoder(), true);
+        WriterHarness.attach(PeerParts.writer(peer, StreamType.MSGAPP), broken, new MessageEncoder(), true);
         attach(peer, sink, new MessageEncoder());
 
         fixture.scheduler.advance(Duration.ofMillis(1400));

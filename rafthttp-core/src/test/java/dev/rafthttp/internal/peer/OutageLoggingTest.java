@@ -37,7 +37,7 @@ class OutageLoggingTest {
 
     private void failDials(RaftTransportException cause) {
         for (StreamType type : StreamType.values()) {
-            harness.peer.dialFailed(type, PeerHarness.URL, cause, false);
+            PeerParts.dialFailed(harness.peer, type, PeerHarness.URL, cause, false);
         }
     }
 
@@ -73,7 +73,7 @@ class OutageLoggingTest {
         failDialsFor(1);
 
         harness.attach(StreamType.MESSAGE, new ScriptedSink());
-        harness.peer.dialFailed(StreamType.MSGAPP, PeerHarness.URL, REFUSED, false);
+        PeerParts.dialFailed(harness.peer, StreamType.MSGAPP, PeerHarness.URL, REFUSED, false);
         assertThat(log.texts()).containsExactly("connection refused; retrying");
 
         harness.attach(StreamType.MSGAPP, new ScriptedSink());

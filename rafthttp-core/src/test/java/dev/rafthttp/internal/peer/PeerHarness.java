@@ -72,20 +72,20 @@ public final class PeerHarness {
         FrameEncoder encoder = type == StreamType.MSGAPP
                 ? new MsgAppV2Encoder(TestMessages.LOCAL, TestMessages.REMOTE, FrameLimits.DEFAULT)
                 : new MessageEncoder();
-        OutboundStream stream = WriterHarness.attach(peer.writer(type), sink, encoder, true);
+        OutboundStream stream = WriterHarness.attach(PeerParts.writer(peer, type), sink, encoder, true);
         rest();
         return stream;
     }
 
     /** Detaches both lanes by failing a dial on each. */
     public void failDials() {
-        peer.writer(StreamType.MSGAPP).dialFailed();
-        peer.writer(StreamType.MESSAGE).dialFailed();
+        PeerParts.writer(peer, StreamType.MSGAPP).dialFailed();
+        PeerParts.writer(peer, StreamType.MESSAGE).dialFailed();
     }
 
     /** Accepts an inbound stream. */
     public StreamReceiver accept(StreamType type, InboundStream stream) {
-        return peer.inbound(type).accept(peer.inbox().recipient(), stream, MAX_SILENCE);
+        return peer.streams().accept(type, PeerParts.recipient(peer), stream, MAX_SILENCE);
     }
 
     public StreamReceiver accept(StreamType type) {
@@ -182,6 +182,6 @@ public final class PeerHarness {
     }
 
     public MemoryBudget memory() {
-        return peer.memory();
+        return peer.environment().memory();
     }
 }

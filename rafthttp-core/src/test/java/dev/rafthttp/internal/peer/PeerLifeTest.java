@@ -167,7 +167,7 @@ class PeerLifeTest {
                 throw new IllegalStateException("cannot be closed");
             }
         };
-        WriterHarness.attach(harness.peer.writer(StreamType.MSGAPP), broken, new MessageEncoder(), true);
+        WriterHarness.attach(PeerParts.writer(harness.peer, StreamType.MSGAPP), broken, new MessageEncoder(), true);
         harness.attach(StreamType.MESSAGE, message);
 
         harness.fixture.scheduler.advance(Duration.ofMillis(1600));
@@ -269,7 +269,8 @@ class PeerLifeTest {
                 false,
                 harness.poster);
 
-        two.dialFailed(StreamType.MESSAGE, PeerHarness.URL, new PeerUnreachableException("connection refused"), false);
+        PeerParts.dialFailed(
+                two, StreamType.MESSAGE, PeerHarness.URL, new PeerUnreachableException("connection refused"), false);
 
         assertThat(two.urls().pick()).isEqualTo(URI.create("http://other:2380"));
     }

@@ -177,7 +177,7 @@ class PeerReceiveTest {
 
         receiver.receive(frames());
         // Close the peer from within a mailbox event, so that the stream is still open when the message arrives.
-        harness.peer.mailbox().execute(() -> {
+        PeerParts.mailbox(harness.peer).execute(() -> {
             harness.peer.close();
             receiver.receive(frames(heartbeat(1)));
         });
@@ -190,7 +190,7 @@ class PeerReceiveTest {
     @Test
     void shouldNotAcknowledgeDroppedMessages() {
         StreamReceiver receiver = harness.accept(StreamType.MESSAGE);
-        harness.peer.inbox().close();
+        PeerParts.inbox(harness.peer).close();
 
         receiver.receive(frames(heartbeat(1), proposal(1)));
 
@@ -269,7 +269,7 @@ class PeerReceiveTest {
 
     @Test
     void shouldDeliverPostOnCallerThread() throws Exception {
-        harness.peer.inbox().deliverPost(harness.peer.inbox().recipient(), heartbeat(1));
+        harness.peer.posts().deliver(PeerParts.recipient(harness.peer), heartbeat(1));
 
         assertThat(harness.processed()).containsExactly("MsgHeartbeat 1");
         assertThat(harness.peer.status().received()).isEqualTo(1);
@@ -284,8 +284,7 @@ class PeerReceiveTest {
             throw full;
         });
 
-        assertThatThrownBy(() ->
-                        harness.peer.inbox().deliverPost(harness.peer.inbox().recipient(), heartbeat(1)))
+        assertThatThrownBy(() -> harness.peer.posts().deliver(PeerParts.recipient(harness.peer), heartbeat(1)))
                 .isSameAs(full);
         assertThat(harness.metrics.count("processFailed", Lane.PIPELINE, MessageType.MsgHeartbeat))
                 .isEqualTo(1);
@@ -293,9 +292,7 @@ class PeerReceiveTest {
 
     @Test
     void shouldNotReportDroppedInboundSnapshot() {
-        assertThat(harness.peer
-                        .inbox()
-                        .checkPost(snapshot(1).toBuilder().setTo(9).build()))
+        assertThat(harness.peer.posts().check(snapshot(1).toBuilder().setTo(9).build()))
                 .isPresent();
         harness.settle();
 
@@ -334,7 +331,7 @@ class PeerReceiveTest {
     }
 
     private Optional<StreamOrigin> conflictingOrigin(StreamOrigin origin) {
-        return harness.peer.duplicates().claimStream(StreamType.MESSAGE, origin);
+        return harness.peer.identity().claimStream(StreamType.MESSAGE, origin);
     }
 
     @Test
@@ -380,8 +377,8 @@ class PeerReceiveTest {
     void shouldDeliverUnknownMessageTypeOnlyWhenEnabled(boolean enabled) throws Exception {
         PeerHarness harness = new PeerHarness(config -> config.unknownTypes(enabled), false);
         Peer peer = harness.peer;
-        StreamReceiver receiver = peer.inbound(StreamType.MESSAGE)
-                .accept(peer.inbox().recipient(), new ScriptedInbound(), PeerHarness.MAX_SILENCE);
+        StreamReceiver receiver = peer.streams()
+                .accept(StreamType.MESSAGE, PeerParts.recipient(peer), new ScriptedInbound(), PeerHarness.MAX_SILENCE);
         // Message type 99 is undefined.
         Message unknown = Message.parseFrom(new byte[] {0x08, 99});
 

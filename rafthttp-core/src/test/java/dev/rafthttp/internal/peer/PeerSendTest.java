@@ -203,7 +203,7 @@ class PeerSendTest {
     @Test
     void shouldApplyPeerSizeLimitToPosts() {
         harness.failDials();
-        harness.peer.limitsAnnounced(new StreamLimits(1 << 10, 16));
+        harness.peer.streams().limitsAnnounced(new StreamLimits(1 << 10, 16));
 
         harness.send(proposal(1, 2 << 10), proposal(2, 500));
 
@@ -215,8 +215,12 @@ class PeerSendTest {
     void shouldDropQueuedMessagesWhenDialFails() {
         harness.send(heartbeat(1), heartbeat(2));
 
-        harness.peer.dialFailed(
-                StreamType.MESSAGE, PeerHarness.URL, new PeerUnreachableException("connection refused"), false);
+        PeerParts.dialFailed(
+                harness.peer,
+                StreamType.MESSAGE,
+                PeerHarness.URL,
+                new PeerUnreachableException("connection refused"),
+                false);
         harness.settle();
 
         assertThat(harness.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.STREAM_LOST, 2L));
@@ -227,8 +231,12 @@ class PeerSendTest {
     void shouldRecordLastFailurePerLane() {
         assertThat(harness.status(Lane.MESSAGE).lastFailure()).isEmpty();
 
-        harness.peer.dialFailed(
-                StreamType.MESSAGE, PeerHarness.URL, new PeerUnreachableException("connection refused"), false);
+        PeerParts.dialFailed(
+                harness.peer,
+                StreamType.MESSAGE,
+                PeerHarness.URL,
+                new PeerUnreachableException("connection refused"),
+                false);
         Instant dialFailedAt = harness.fixture.scheduler.now();
         assertThat(harness.status(Lane.MESSAGE).lastFailure())
                 .contains(new LaneFailure(dialFailedAt, "connection refused"));
@@ -283,8 +291,12 @@ class PeerSendTest {
 
     @Test
     void shouldReportUnreachableForEachFailureType() {
-        harness.peer.dialFailed(
-                StreamType.MESSAGE, PeerHarness.URL, new PeerUnreachableException("connection refused"), false);
+        PeerParts.dialFailed(
+                harness.peer,
+                StreamType.MESSAGE,
+                PeerHarness.URL,
+                new PeerUnreachableException("connection refused"),
+                false);
         harness.settle();
         assertThat(harness.raft.unreachable()).hasSize(1);
 
@@ -295,8 +307,12 @@ class PeerSendTest {
         assertThat(harness.raft.unreachable()).hasSize(2);
 
         harness.fixture.scheduler.advance(Duration.ofSeconds(1));
-        harness.peer.dialFailed(
-                StreamType.MESSAGE, PeerHarness.URL, new PeerUnreachableException("connection refused"), false);
+        PeerParts.dialFailed(
+                harness.peer,
+                StreamType.MESSAGE,
+                PeerHarness.URL,
+                new PeerUnreachableException("connection refused"),
+                false);
         harness.settle();
         assertThat(harness.raft.unreachable()).hasSize(2);
         harness.send(heartbeat(1));

@@ -64,7 +64,7 @@ class PeerSnapshotTest {
         PeerHarness small = new PeerHarness(
                 builder -> builder.groups(true).maxMessageBytes(1 << 10).queue(4096, memoryBytes), false);
         Extensions groups = new Extensions(true, false, true, false, Optional.empty(), Optional.empty());
-        small.peer.attach(StreamType.MSGAPP, new ScriptedSink().completeAtOnce(), groups, null);
+        small.peer.streams().attach(StreamType.MSGAPP, new ScriptedSink().completeAtOnce(), groups, null);
         small.settle();
 
         for (long group = 1; group <= limit + 2; group++) {
@@ -190,9 +190,9 @@ class PeerSnapshotTest {
 
     @Test
     void shouldCountInboundSnapshots() {
-        harness.peer.inbox().acceptPost(SNAPSHOT);
+        harness.peer.posts().countReceived(SNAPSHOT);
         harness.peer.stats().newSnapshotMeter(Direction.INBOUND, 0, 1, 1).end(true, 5000);
-        harness.peer.inbox().acceptPost(SNAPSHOT);
+        harness.peer.posts().countReceived(SNAPSHOT);
         harness.peer.stats().newSnapshotMeter(Direction.INBOUND, 0, 1, 1).end(false, 100);
 
         assertThat(harness.peer.status().received()).isEqualTo(2);

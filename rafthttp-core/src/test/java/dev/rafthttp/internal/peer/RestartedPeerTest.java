@@ -33,11 +33,11 @@ class RestartedPeerTest {
     @CsvSource({"a, b", "a, a.1", "a,", ", a", ","})
     void shouldDropQueueWhenRestartedReaderReplacesStream(@Nullable String before, @Nullable String after) {
         PeerHarness harness = new PeerHarness(builder -> builder, Dialect.ETCD, false);
-        harness.peer.attach(StreamType.MESSAGE, sink(before).completeManually(), false);
+        harness.peer.streams().attach(StreamType.MESSAGE, sink(before).completeManually(), false);
         harness.send(proposal(1), proposal(2));
         ScriptedSink next = sink(after);
 
-        harness.peer.attach(StreamType.MESSAGE, next, false);
+        harness.peer.streams().attach(StreamType.MESSAGE, next, false);
         harness.send(proposal(3));
         harness.settle();
 
@@ -51,13 +51,13 @@ class RestartedPeerTest {
     void shouldKeepQueueDuringRenewalUnlessReaderHasRestarted(
             Dialect dialect, @Nullable String before, @Nullable String after, int written) {
         PeerHarness harness = new PeerHarness(builder -> builder, dialect, false);
-        OutboundStream old = harness.peer.attach(StreamType.MESSAGE, sink(before), dialect == Dialect.PUSH);
+        OutboundStream old = harness.peer.streams().attach(StreamType.MESSAGE, sink(before), dialect == Dialect.PUSH);
         old.finish();
         old.responseEnded(new IOException("unexpected end"));
         harness.send(proposal(1));
         ScriptedSink next = sink(after);
 
-        harness.peer.attach(StreamType.MESSAGE, next, dialect == Dialect.PUSH);
+        harness.peer.streams().attach(StreamType.MESSAGE, next, dialect == Dialect.PUSH);
         harness.settle();
 
         assertThat(PeerHarness.writtenTo(next)).hasSize(written);
@@ -67,10 +67,10 @@ class RestartedPeerTest {
     @EnumSource
     void shouldDropQueuedPostsWhenPeerAnnouncesAnotherIncarnation(Dialect dialect) {
         PeerHarness harness = new PeerHarness(builder -> builder, dialect, true);
-        harness.peer.incarnationAnnounced(incarnation("a"));
+        harness.peer.identity().incarnationAnnounced(incarnation("a"));
         harness.send(proposal(1), proposal(2), proposal(3), proposal(4));
 
-        harness.peer.incarnationAnnounced(incarnation("a.1"));
+        harness.peer.identity().incarnationAnnounced(incarnation("a.1"));
         harness.poster.outcome(0).rejected(new PeerUnreachableException("outcome unknown"));
         harness.settle();
 
@@ -81,20 +81,20 @@ class RestartedPeerTest {
     @Test
     void shouldAddressPostsToRestartedPeerWhenItRequestsStream() {
         PeerHarness harness = new PeerHarness(builder -> builder, Dialect.ETCD, false);
-        harness.peer.incarnationAnnounced(incarnation("a"));
+        harness.peer.identity().incarnationAnnounced(incarnation("a"));
 
-        harness.peer.attach(StreamType.MESSAGE, sink("b"), false);
+        harness.peer.streams().attach(StreamType.MESSAGE, sink("b"), false);
 
-        assertThat(harness.peer.incarnation()).hasToString("b");
+        assertThat(harness.peer.identity().incarnation()).hasToString("b");
     }
 
     @Test
     void shouldIgnoreLateResponseFromEarlierNode() {
         PeerHarness harness = new PeerHarness();
 
-        harness.peer.incarnationAnnounced(incarnation("a.2"));
-        harness.peer.incarnationAnnounced(incarnation("a.1"));
+        harness.peer.identity().incarnationAnnounced(incarnation("a.2"));
+        harness.peer.identity().incarnationAnnounced(incarnation("a.1"));
 
-        assertThat(harness.peer.incarnation()).hasToString("a.2");
+        assertThat(harness.peer.identity().incarnation()).hasToString("a.2");
     }
 }

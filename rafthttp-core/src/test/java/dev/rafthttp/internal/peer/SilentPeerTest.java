@@ -29,10 +29,14 @@ class SilentPeerTest {
 
     /** Opens etcd-dialect streams in both directions. */
     private StreamReceiver pull(PeerHarness harness) {
-        harness.peer.attach(StreamType.MESSAGE, sink, false);
+        harness.peer.streams().attach(StreamType.MESSAGE, sink, false);
         StreamReceiver receiver = harness.peer
-                .inbound(StreamType.MESSAGE)
-                .accept(harness.peer.inbox().recipient(), new ScriptedInbound(closed::add), Duration.ofSeconds(5));
+                .streams()
+                .accept(
+                        StreamType.MESSAGE,
+                        PeerParts.recipient(harness.peer),
+                        new ScriptedInbound(closed::add),
+                        Duration.ofSeconds(5));
         receiveHeartbeat(harness, receiver);
         return receiver;
     }

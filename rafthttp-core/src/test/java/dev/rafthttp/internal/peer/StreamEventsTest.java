@@ -65,8 +65,8 @@ class StreamEventsTest {
     }
 
     private StreamReceiver accept() {
-        return peer.inbound(StreamType.MESSAGE)
-                .accept(peer.inbox().recipient(), new ScriptedInbound(), Duration.ofSeconds(3));
+        return peer.streams()
+                .accept(StreamType.MESSAGE, PeerParts.recipient(peer), new ScriptedInbound(), Duration.ofSeconds(3));
     }
 
     @Test
@@ -82,7 +82,7 @@ class StreamEventsTest {
             public void close(Throwable cause) {}
         };
         StreamReceiver receiver =
-                peer.inbound(StreamType.MESSAGE).accept(peer.inbox().recipient(), connection, Duration.ofSeconds(3));
+                peer.streams().accept(StreamType.MESSAGE, PeerParts.recipient(peer), connection, Duration.ofSeconds(3));
         ByteBuffer frames = PeerHarness.frames(heartbeat(1));
 
         assertThat(receiver.receive(frames)).isFalse();

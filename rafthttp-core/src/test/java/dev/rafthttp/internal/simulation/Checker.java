@@ -5,6 +5,7 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.peer.PeerParts;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
@@ -129,7 +130,7 @@ final class Checker {
             }
         }
         Message built = message.build();
-        Lane lane = link.peer.laneOf(new Envelope(link.to, group, built));
+        Lane lane = PeerParts.laneOf(link.peer, new Envelope(link.to, group, built));
         sent.add(new Sent(built, group, link, sender, lane, link.inDoubt, new AtomicInteger(1)));
         return built;
     }

@@ -77,7 +77,7 @@ final class Link implements PeerListener {
                 dialect,
                 false,
                 network.poster(this));
-        this.dialers = new Dialers(environment, network.connector(owner, peer), peer);
+        this.dialers = peer.newDialers(network.connector(owner, peer));
         this.snapshots = new SnapshotSender(
                 environment, peer, owner.snapshotRateLimiter, new SnapshotRequests(world, network, owner, to));
     }
@@ -247,8 +247,8 @@ final class Link implements PeerListener {
     /** Returns whether all streams are open and no messages or snapshots are pending. */
     boolean isIdle() {
         return Stream.of(StreamType.values())
-                        .allMatch(type ->
-                                peer.isAttached(type) && peer.inbound(type).isOpen())
+                        .allMatch(type -> peer.streams().isAttached(type)
+                                && peer.streams().isReceiving(type))
                 && peer.status().lanes().values().stream().allMatch(lane -> lane.queuedMessages() == 0)
                 && Objects.requireNonNull(peer.status().lanes().get(Lane.PIPELINE))
                                 .inFlight()

@@ -11,6 +11,7 @@ import dev.rafthttp.internal.events.Listeners;
 import dev.rafthttp.internal.health.RaftReports;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerParts;
 import dev.rafthttp.internal.peer.common.LocalNode;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.common.WriteScheduler;
@@ -200,7 +201,7 @@ final class Member implements RaftCallback {
         try {
             return peer == null
                     ? CompletableFuture.failedStage(new IOException("sender not found"))
-                    : peer.inbox().deliverPost(peer.inbox().recipient(), message);
+                    : peer.posts().deliver(PeerParts.recipient(peer), message);
         } catch (Exception failure) {
             return CompletableFuture.failedStage(failure);
         }

@@ -8,6 +8,7 @@ import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerParts;
 import dev.rafthttp.internal.peer.common.Batch;
 import dev.rafthttp.internal.peer.common.DialedStream;
 import dev.rafthttp.internal.peer.common.Extensions;
@@ -192,11 +193,11 @@ final class Network {
             ReplayingProxy.Exchange exchange = new ReplayingProxy.Exchange(
                     client.id,
                     client.nextRequest(),
-                    link.peer.incarnation(),
+                    link.peer.identity().incarnation(),
                     (receiver, respond) -> receiver.deliverPost(client, message).whenComplete((taken, failure) -> {
                         link.acceptedPosts += failure == null ? 1 : 0;
                         respond.accept(() -> {
-                            link.peer.incarnationAnnounced(receiver.node.incarnation());
+                            link.peer.identity().incarnationAnnounced(receiver.node.incarnation());
                             if (failure == null) {
                                 outcome.delivered();
                             } else {
@@ -270,8 +271,10 @@ final class Network {
         tokens(picked).forEach(checker::saw);
         Peer atWriter = writer.peer(reader.id);
         if (atWriter != null) {
-            atWriter.limitsAnnounced(
-                    Objects.requireNonNull(reader.peer(writer.id)).ownLimits());
+            atWriter.streams()
+                    .limitsAnnounced(Objects.requireNonNull(reader.peer(writer.id))
+                            .streams()
+                            .ownLimits());
         }
         return picked;
     }
@@ -334,7 +337,7 @@ final class Network {
                 if (sender == null) {
                     far.close(new PeerUnreachableException("sender not found"));
                 } else {
-                    sender.requested(client.node.incarnation());
+                    sender.identity().requested(client.node.incarnation());
                     serve(far, sender);
                 }
             });
@@ -386,7 +389,7 @@ final class Network {
                 });
             }
             far.send(() -> {
-                peer.incarnationAnnounced(far.owner.node.incarnation());
+                peer.identity().incarnationAnnounced(far.owner.node.incarnation());
                 attach(agreed);
             });
             // After the stream ends gracefully, the connection remains open so that the final acknowledgement can be
@@ -405,9 +408,10 @@ final class Network {
                     far.resume();
                 }
             };
-            StreamReceiver receiver = sender.inbound(type)
+            StreamReceiver receiver = sender.streams()
                     .accept(
-                            sender.inbox().recipient(),
+                            type,
+                            PeerParts.recipient(sender),
                             connection,
                             far.owner.config.timers().streamTimeout(),
                             dial,
@@ -428,7 +432,7 @@ final class Network {
         private void attach(Extensions agreed) {
             granted = true;
             near().hasChecksums = agreed.hasChecksums();
-            OutboundStream attached = peer.attach(type, near(), agreed, listener);
+            OutboundStream attached = peer.streams().attach(type, near(), agreed, listener);
             stream = attached;
             AcknowledgementReader acks = new AcknowledgementReader(agreed, attached::acknowledged);
             near().readBy(new Socket.Reader() {
@@ -482,7 +486,8 @@ final class Network {
             this.listener = listener;
             this.isStandby = !listener.turn().isDone();
             this.dial = client.nextRequest();
-            this.sender = new BatchSender(client.environment(TransportListener.NONE), peer, type, this, this);
+            this.sender = new BatchSender(
+                    client.environment(TransportListener.NONE), peer.id(), peer.streams()::attach, type, this, this);
         }
 
         @Override
@@ -516,7 +521,7 @@ final class Network {
                     send.accept(() -> {
                         if (batch.position() == Batch.Position.FIRST) {
                             receiver = server.node.incarnation();
-                            peer.incarnationAnnounced(receiver);
+                            peer.identity().incarnationAnnounced(receiver);
                             outcome.negotiated(agreed, receiver);
                         }
 
@@ -531,12 +536,12 @@ final class Network {
                 }
             };
             Optional<Peer> from = Optional.ofNullable(server.peer(client.id));
-            from.flatMap(known -> known.inbound(type).batches(id))
+            from.flatMap(known -> known.streams().batches(type, id))
                     .or(() -> from.filter(known -> batch.position() == Batch.Position.FIRST)
                             .map(known -> {
                                 agreed = negotiate(client, server, isStandby);
-                                return known.inbound(type)
-                                        .acceptBatches(known.inbox().recipient(), id, dial, agreed);
+                                return known.streams()
+                                        .acceptBatches(type, PeerParts.recipient(known), id, dial, agreed);
                             }))
                     .ifPresentOrElse(
                             stream -> stream.receive(maybeCorrupt(batch), responder),
@@ -601,12 +606,12 @@ final class Network {
             far.ignoreFin();
             far.send(() -> {
                 granted = true;
-                peer.incarnationAnnounced(far.owner.node.incarnation());
+                peer.identity().incarnationAnnounced(far.owner.node.incarnation());
                 near().pause();
                 listener.turn().minimalCompletionStage().thenRun(this::accept);
             });
-            reader.limitsAnnounced(peer.ownLimits());
-            reader.attach(type, far, false);
+            reader.streams().limitsAnnounced(peer.streams().ownLimits());
+            reader.streams().attach(type, far, false);
         }
 
         private void accept() {
@@ -614,9 +619,10 @@ final class Network {
                 return;
             }
             try {
-                StreamReceiver receiver = peer.inbound(type)
+                StreamReceiver receiver = peer.streams()
                         .accept(
-                                peer.inbox().recipient(),
+                                type,
+                                PeerParts.recipient(peer),
                                 near(),
                                 client.config.timers().readTimeout());
                 receive(near(), receiver, () -> close(new EOFException("the peer ended the stream")));

@@ -544,12 +544,12 @@ class SnapshotUploadTest {
     @Test
     void shouldNotSendQueuedSnapshotToLaterNode() {
         pacing.setRate(SLOW);
-        peer.incarnationAnnounced(new Incarnation("process", 0));
+        peer.identity().incarnationAnnounced(new Incarnation("process", 0));
         CompletableFuture<Void> running = send(1, data(1, 2 * SLOW));
         CompletableFuture<Void> queued = send(2, data(2, 100));
         receiver.pass(ofSeconds(1));
 
-        peer.incarnationAnnounced(new Incarnation("process", 1));
+        peer.identity().incarnationAnnounced(new Incarnation("process", 1));
         CompletableFuture<Void> later = send(3, data(3, 100));
         receiver.pass(ofSeconds(3));
 

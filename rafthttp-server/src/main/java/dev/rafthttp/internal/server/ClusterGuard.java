@@ -206,7 +206,7 @@ final class ClusterGuard {
         Peer peer = registry.find(id)
                 .orElseThrow(() -> new RejectedException(RejectionReason.SENDER_NOT_FOUND, "unknown peer " + id));
         checkCertificate(id, peer.urls().urls(), request);
-        peer.requested(Incarnation.of(request::getHeader));
+        peer.identity().requested(Incarnation.of(request::getHeader));
         return peer;
     }
 
@@ -298,8 +298,7 @@ final class ClusterGuard {
             Peer peer, ConnectionMetaData connection, CompletionStage<Void> completed, Consumer<Throwable> close) {
         X509Certificate[] chain = ClientTrust.chainOf(connection);
         if (chain.length > 0) {
-            completed.thenRun(peer.trustChecks()
-                    .add(() -> trust.rejectionReason(connection)
+            completed.thenRun(peer.identity().watchCertificate(() -> trust.rejectionReason(connection)
                             .or(() -> mismatch(peer.id(), peer.urls().urls(), chain))
                             .ifPresent(reason -> close.accept(new PeerUnreachableException(reason)))));
         }
@@ -345,7 +344,7 @@ final class ClusterGuard {
     /** Rejects the request if another process with the same member ID already has streams open. */
     void checkNotDuplicate(Peer peer, StreamType type, HttpServletRequest request) throws RejectedException {
         StreamOrigin origin = origin(request);
-        rejectIfDuplicate(peer, origin, peer.duplicates().claimStream(type, origin));
+        rejectIfDuplicate(peer, origin, peer.identity().claimStream(type, origin));
     }
 
     private static StreamOrigin origin(HttpServletRequest request) {
@@ -413,7 +412,7 @@ final class ClusterGuard {
      */
     Quota.Charge charge(Optional<Peer> sender) {
         return sender.filter(peer -> !binding.templates().isEmpty())
-                .map(Peer::requests)
+                .map(peer -> peer.posts().quota())
                 .orElse(environment.memory().unauthenticatedRequests())
                 .open();
     }
@@ -423,7 +422,7 @@ final class ClusterGuard {
      * not authenticated by a certificate.
      */
     Quota.Charge uploadCharge(Peer sender) {
-        return (binding.templates().isEmpty() ? sender.unauthenticatedRequests() : sender.requests()).open();
+        return (binding.templates().isEmpty() ? sender.posts().unauthenticatedQuota() : sender.posts().quota()).open();
     }
 
     private Peer resolveSender(MemberId id, HttpServletRequest request) throws RejectedException {
@@ -431,7 +430,7 @@ final class ClusterGuard {
         registerRemote(id, Optional.empty(), request);
         Peer peer = knownSender(id, request);
         StreamOrigin origin = origin(request);
-        rejectIfDuplicate(peer, origin, peer.duplicates().checkPost(origin));
+        rejectIfDuplicate(peer, origin, peer.identity().checkPost(origin));
         return peer;
     }
 
@@ -450,7 +449,7 @@ final class ClusterGuard {
     Peer checkMessage(Message m, Optional<Peer> headerSender, HttpServletRequest request) throws RejectedException {
         Peer sender = senderOf(m, headerSender, request);
         checkChecksums(sender, new UploadHeaders(request::getHeader).hasChecksum());
-        return check(m, sender, sender.inbox().checkPost(m));
+        return check(m, sender, sender.posts().check(m));
     }
 
     /**
@@ -459,7 +458,7 @@ final class ClusterGuard {
      */
     Peer checkSnapshot(Message m, Optional<Peer> headerSender, HttpServletRequest request) throws RejectedException {
         Peer sender = senderOf(m, headerSender, request);
-        return check(m, sender, sender.inbox().checkSnapshot(Envelope.NO_GROUP, m));
+        return check(m, sender, sender.posts().checkSnapshot(Envelope.NO_GROUP, m));
     }
 
     private Peer senderOf(Message m, Optional<Peer> headerSender, HttpServletRequest request) throws RejectedException {

@@ -192,7 +192,7 @@ final class MessagePost implements ContentReader.Sink {
         Envelope envelope = new Envelope(peer.id(), Envelope.NO_GROUP, message);
         Runnable finished;
         try {
-            finished = peer.inbox().pendingPosts().add(envelope);
+            finished = peer.posts().reserve(envelope);
         } catch (MemoryLimitException e) {
             throw outOfMemory(e);
         }
@@ -206,7 +206,7 @@ final class MessagePost implements ContentReader.Sink {
 
     private CompletionStage<Void> deliver(Peer peer, Message message) throws RejectedException {
         try {
-            return peer.inbox().deliverPost(recipient, message);
+            return peer.posts().deliver(recipient, message);
         } catch (NodeDetachedException e) {
             throw new RejectedException(RejectionReason.NODE_DETACHED, String.valueOf(e.getMessage()), e);
         } catch (Exception e) {

@@ -100,8 +100,7 @@ final class ServletStreamRequest implements StreamRequest {
         Extensions extensions = extensions();
         StreamReceiver receiver;
         try {
-            receiver = peer.inbound(type)
-                    .accept(
+            receiver = peer.streams().accept(type, 
                             recipient,
                             stream,
                             environment.config().timers().streamTimeout(),
@@ -136,7 +135,7 @@ final class ServletStreamRequest implements StreamRequest {
         try {
             Extensions extensions = extensions();
             BatchReceiver stream =
-                    peer.inbound(type).acceptBatches(recipient, id, RequestId.of(core.getHeaders()::get), extensions);
+                    peer.streams().acceptBatches(type, recipient, id, RequestId.of(core.getHeaders()::get), extensions);
             announce(peer, extensions, response());
             stream.receive(
                     new Batch(0, Batch.Position.FIRST, ByteBuffer.allocate(0)), BatchPost.responder(guard, exchange));
@@ -160,7 +159,7 @@ final class ServletStreamRequest implements StreamRequest {
     /** Adds the negotiated extensions and this member's limits to the response that opens a stream. */
     static void announce(Peer peer, Extensions extensions, HttpServletResponse response) {
         extensions.header().ifPresent(tokens -> response.setHeader(Protocol.EXTENSIONS, tokens));
-        peer.ownLimits().writeTo(response::setHeader, extensions);
+        peer.streams().ownLimits().writeTo(response::setHeader, extensions);
     }
 
     /** Accepts a stream whose response body carries the local member's messages. */
@@ -169,13 +168,13 @@ final class ServletStreamRequest implements StreamRequest {
         response()
                 .setHeader(
                         Protocol.SERVER_VERSION, environment.announcedVersion().toString());
-        peer.limitsAnnounced(StreamLimits.parse(core.getHeaders()::get));
+        peer.streams().limitsAnnounced(StreamLimits.parse(core.getHeaders()::get));
         OutboundPullStream sink = new OutboundPullStream(
                 exchange, Exchanges.response(exchange), aborter, Incarnation.of(core.getHeaders()::get));
         // WIRE: the peer waits for the response headers, so flush them before the first frame. If the flush fails, the
         // first write also fails and closes the stream.
         Exchanges.commit(exchange, () -> {
-            guard.closeWhenUntrusted(peer, connection, completed, peer.attach(type, sink, false)::close);
+            guard.closeWhenUntrusted(peer, connection, completed, peer.streams().attach(type, sink, false)::close);
         });
     }
 

@@ -189,8 +189,8 @@ final class SnapshotServlet extends HttpServlet {
             staged.write(body);
             // Validate the sender again, because it may have been removed or updated while the data was being read.
             guard.checkSnapshot(snapshot.message(), sender, request);
-            peer.inbox().acceptPost(snapshot.message());
-            return staged.deliver(peer.inbox(), recipient, snapshot, false)
+            peer.posts().countReceived(snapshot.message());
+            return staged.deliver(peer.posts(), recipient, snapshot, false)
                     .whenComplete((done, failure) -> staged.discard());
         } catch (IOException e) {
             staged.discard();

@@ -91,7 +91,7 @@ final class StreamServlet extends HttpServlet {
                     environment, guard, recipient, peer, spec.type, spec.direction, batchesId, request);
             if (spec.direction == Direction.INBOUND
                     && extensions.isStandby()
-                    && peer.inbound(spec.type).isOpen()) {
+                    && peer.streams().isReceiving(spec.type)) {
                 // The stream continues one that the hooks have already accepted.
                 stream.accept();
             } else {
@@ -110,7 +110,7 @@ final class StreamServlet extends HttpServlet {
             HttpServletRequest request,
             HttpServletResponse response)
             throws RejectedException {
-        Optional<BatchReceiver> stream = peer.inbound(type).batches(batch.id());
+        Optional<BatchReceiver> stream = peer.streams().batches(type, batch.id());
         if (stream.isPresent()) {
             if (batch.position() == Batch.Position.FIRST) {
                 ServletStreamRequest.announce(peer, stream.get().extensions(), response);
@@ -121,7 +121,7 @@ final class StreamServlet extends HttpServlet {
                     request,
                     batch,
                     stream.get(),
-                    peer.requests().open());
+                    peer.posts().quota().open());
         } else if (batch.position() != Batch.Position.FIRST) {
             throw new RejectedException(RejectionReason.UNKNOWN_STREAM, "unknown or replaced stream " + batch.id());
         }

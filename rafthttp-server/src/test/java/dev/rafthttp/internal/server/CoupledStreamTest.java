@@ -103,7 +103,7 @@ class CoupledStreamTest {
         try (DialingPeer reader = requestStream(StreamType.MSGAPP)) {
             TransportHooks.StreamRequest request = coupler.next();
             await().during(Duration.ofMillis(300)).until(() -> !reader.hasResponse());
-            assertThat(peer().isAttached(StreamType.MSGAPP)).isFalse();
+            assertThat(peer().streams().isAttached(StreamType.MSGAPP)).isFalse();
 
             request.accept();
 
@@ -160,7 +160,8 @@ class CoupledStreamTest {
             awaitEvents("requested message OUTBOUND", "opened message OUTBOUND");
 
             for (int i = 0; i < 3; i++) {
-                peer().closeStream(
+                peer().streams()
+                        .closeStream(
                                 StreamType.MESSAGE,
                                 Direction.OUTBOUND,
                                 new PeerUnreachableException("the other half is gone"));

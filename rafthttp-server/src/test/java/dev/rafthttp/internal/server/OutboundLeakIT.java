@@ -59,7 +59,9 @@ class OutboundLeakIT {
         try (DialingPeer peer = DialingPeer.onPull(member, type)) {
             Peer reader = Objects.requireNonNull(member.peers.get(ReceivingMember.PEER));
             // Wait for the stream to be attached, because the response headers arrive slightly earlier.
-            await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1)).until(() -> reader.isAttached(type));
+            await().pollDelay(Duration.ZERO)
+                    .pollInterval(Duration.ofMillis(1))
+                    .until(() -> reader.streams().isAttached(type));
             reader.send(Envelope.of(message));
             switch (cycle % 3) {
                 case 0 -> peer.readBytes(1);

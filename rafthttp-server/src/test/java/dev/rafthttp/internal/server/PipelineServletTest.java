@@ -501,7 +501,7 @@ class PipelineServletTest {
             await().until(() -> member.received.usedBytes() > 0);
             assertThat(member.find(ReceivingMember.PEER)
                             .orElseThrow()
-                            .requests()
+                            .posts().quota()
                             .usedBytes())
                     .isZero();
         }

@@ -127,7 +127,7 @@ class UploadServletTest {
     void shouldAcceptPartWhenAnotherPeerExhaustsQuota() throws IOException {
         MemberId greedy = new MemberId(3);
         member.addPeer(greedy, List.of(ClosedPort.URL));
-        Quota share = peer(greedy).unauthenticatedRequests();
+        Quota share = peer(greedy).posts().unauthenticatedQuota();
         try (Quota.Charge held = share.open();
                 DialingPeer other = new DialingPeer(member.urls().get(0))) {
             held.reserve(share.maxBytes() - Quota.FREE_BYTES);

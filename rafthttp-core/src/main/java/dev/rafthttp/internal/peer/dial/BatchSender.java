@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.peer.dial;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.common.Batch;
 import dev.rafthttp.internal.peer.common.Batch.Position;
 import dev.rafthttp.internal.peer.common.DialedStream;
@@ -90,7 +90,8 @@ public final class BatchSender implements DialedStream, StreamSink {
     }
 
     private final Scheduler scheduler;
-    private final Peer peer;
+    private final MemberId peer;
+    private final Lanes lanes;
     private final StreamType type;
     private final Transport transport;
     private final Listener listener;
@@ -125,14 +126,26 @@ public final class BatchSender implements DialedStream, StreamSink {
      */
     private @Nullable WriteCompletion waiting;
 
+    /** Attaches the stream to its lane once the peer has accepted it. */
+    @FunctionalInterface
+    public interface Lanes {
+        OutboundStream attach(StreamType type, StreamSink sink, Extensions extensions, DialedStream.Listener dial);
+    }
+
     public BatchSender(
-            PeerEnvironment environment, Peer peer, StreamType type, Transport transport, Listener listener) {
+            PeerEnvironment environment,
+            MemberId peer,
+            Lanes lanes,
+            StreamType type,
+            Transport transport,
+            Listener listener) {
         this.scheduler = environment.scheduler();
         // Each stream holds up to three batches that are not charged to the budget. Limit the batch size so that these
         // batches together stay below a fifth of the budget.
         long share = environment.memory().maxBytes() / 16 / environment.memory().peers();
         this.maxBatchBytes = (int) Math.max(INITIAL_BYTES, Math.min(Protocol.MAX_BATCH_BYTES, share));
         this.peer = peer;
+        this.lanes = lanes;
         this.type = type;
         this.transport = transport;
         this.listener = listener;
@@ -150,7 +163,7 @@ public final class BatchSender implements DialedStream, StreamSink {
         mailbox.execute(() -> {
             if (stream == null) {
                 end(new PeerUnreachableException(
-                        "peer " + peer.id() + " did not accept the stream within " + timeoutMillis + " ms"));
+                        "peer " + peer + " did not accept the stream within " + timeoutMillis + " ms"));
             }
         });
     }
@@ -297,7 +310,7 @@ public final class BatchSender implements DialedStream, StreamSink {
         advance(post.bytes);
         adaptSize(post);
         if (stream == null) {
-            stream = peer.attach(type, this, extensions, listener);
+            stream = lanes.attach(type, this, extensions, listener);
             listener.opened();
         }
         if (post.bytes > 0) {
@@ -366,7 +379,7 @@ public final class BatchSender implements DialedStream, StreamSink {
                     cause instanceof RaftTransportException transportError
                             ? transportError
                             : new PeerUnreachableException(
-                                    "cannot dial peer " + peer.id() + ": " + Failures.brief(cause), cause));
+                                    "cannot dial peer " + peer + ": " + Failures.brief(cause), cause));
             return;
         }
         stream.close(cause);

@@ -3,7 +3,6 @@ package dev.rafthttp.internal.peer.dial;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.common.DialedStream;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
@@ -68,7 +67,7 @@ final class Dial implements DialedStream.Listener {
 
     private final StreamDialer dialer;
     private final Connector connector;
-    private final Peer peer;
+    private final DialTarget peer;
     private final Scheduler scheduler;
     private final Map<Runnable, Cancellable> timers = new LinkedHashMap<>();
 
@@ -79,7 +78,7 @@ final class Dial implements DialedStream.Listener {
     private int fasterProbes;
     private boolean hasTimedOut;
 
-    Dial(ConnectionSpec spec, StreamDialer dialer, Connector connector, Peer peer, Scheduler scheduler) {
+    Dial(ConnectionSpec spec, StreamDialer dialer, Connector connector, DialTarget peer, Scheduler scheduler) {
         this.spec = spec;
         this.dialer = dialer;
         this.connector = connector;

@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.peer.dial;
 
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.util.Mailbox;
 import java.time.Duration;
@@ -13,19 +12,27 @@ import java.util.stream.Stream;
 /** The dialers of a peer's two lanes. Thread-safe: mutating methods post an event to the peer's mailbox. */
 public final class Dialers {
 
+    private final DialTarget peer;
     private final Mailbox mailbox;
     private final RandomGenerator random;
 
     /** Indexed by {@link StreamType} ordinal. */
     private final List<StreamDialer> lanes;
 
-    public Dialers(PeerEnvironment environment, Connector connector, Peer peer) {
+    public Dialers(PeerEnvironment environment, Connector connector, DialTarget peer) {
+        this.peer = peer;
         this.mailbox = peer.mailbox();
         this.random = environment.random();
         this.lanes = Stream.of(StreamType.values())
                 .map(type -> new StreamDialer(environment, connector, peer, type))
                 .toList();
         peer.restarts().onStart(() -> mailbox.executeLater(() -> lanes.forEach(StreamDialer::skipBackoff)));
+    }
+
+    /** Allows the lanes of a remote to queue messages. Call when its streams are about to be dialed. */
+    public void expectStreams() {
+        peer.msgApp().expectDial();
+        peer.message().expectDial();
     }
 
     /** Starts dialing, unless dials are triggered on demand by the application. */

@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.peer.dial;
 
-import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.util.Backoff;
 import java.net.URI;
@@ -27,7 +26,7 @@ final class RenewalPolicy {
 
     private final PeerEnvironment environment;
     private final Connector connector;
-    private final Peer peer;
+    private final DialTarget peer;
     private final Backoff streamAttempts;
 
     private boolean usesBatches;
@@ -35,7 +34,7 @@ final class RenewalPolicy {
     private long urlAttemptNanos;
     private int urlAttempts;
 
-    RenewalPolicy(PeerEnvironment environment, Connector connector, Peer peer) {
+    RenewalPolicy(PeerEnvironment environment, Connector connector, DialTarget peer) {
         this.environment = environment;
         this.connector = connector;
         this.peer = peer;

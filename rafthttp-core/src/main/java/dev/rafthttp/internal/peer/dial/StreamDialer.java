@@ -8,7 +8,6 @@ import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.net.UrlHost;
-import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.dial.Connector.Certificates;
 import dev.rafthttp.internal.peer.dial.Dial.State;
@@ -68,7 +67,7 @@ final class StreamDialer {
     private final PeerEnvironment environment;
     private final Timers timers;
     private final Connector connector;
-    private final Peer peer;
+    private final DialTarget peer;
     private final StreamType type;
     private final Backoff backoff;
     private final Backoff renewalBackoff;
@@ -94,7 +93,7 @@ final class StreamDialer {
     private boolean hasLoggedBatches;
     private volatile boolean isMisdirected;
 
-    StreamDialer(PeerEnvironment environment, Connector connector, Peer peer, StreamType type) {
+    StreamDialer(PeerEnvironment environment, Connector connector, DialTarget peer, StreamType type) {
         this.environment = environment;
         this.timers = environment.config().timers();
         this.connector = connector;
@@ -170,7 +169,7 @@ final class StreamDialer {
     }
 
     private long timeoutNanos(int multiplier) {
-        return peer.health().detector().dialNanos(timers.dialTimeout().toNanos() * multiplier);
+        return peer.events().health().detector().dialNanos(timers.dialTimeout().toNanos() * multiplier);
     }
 
     /** Compares the stream with what it should be. If they differ, starts a renewal after the given delay. */
@@ -205,7 +204,10 @@ final class StreamDialer {
      * and will not renew the stream itself.
      */
     void reviewServed() {
-        if (peer.dialect() != Dialect.ETCD || !peer.isAttached(type) || dialed == null || dialed.equals(served)) {
+        if (peer.dialect() != Dialect.ETCD
+                || !peer.writer(type).isAttached()
+                || dialed == null
+                || dialed.equals(served)) {
             return;
         }
         served = dialed;
@@ -418,7 +420,7 @@ final class StreamDialer {
         if (current != null) {
             current.abortSuccessor(new PeerUnreachableException("the transport is closing"));
         }
-        Dial pushing = peer.dialect() == Dialect.PUSH && peer.isAttached(type) ? current : null;
+        Dial pushing = peer.dialect() == Dialect.PUSH && peer.writer(type).isAttached() ? current : null;
         peer.writer(type).finish();
         return pushing == null ? CompletableFuture.completedStage(null) : pushing.ended;
     }

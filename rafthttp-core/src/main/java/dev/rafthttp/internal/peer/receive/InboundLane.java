@@ -74,11 +74,6 @@ public final class InboundLane {
         this.limits = limits;
     }
 
-    /** Accepts a stream that has neither a sequence number nor extensions. */
-    public StreamReceiver accept(Recipient recipient, InboundStream stream, Duration timeout) {
-        return accept(recipient, stream, timeout, null, Extensions.NONE);
-    }
-
     /**
      * Accepts a stream and replaces the current one. If a stream from a later dial has already been accepted, closes
      * the new stream instead.

@@ -6,8 +6,6 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.error.CustomResponse;
-import dev.rafthttp.internal.error.NodeDetachedException;
 import dev.rafthttp.internal.peer.common.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.common.PeerEvents;
@@ -19,11 +17,9 @@ import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.Stages;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -47,7 +43,6 @@ public final class Inbox {
     private final RestartDetector restarts;
     private final MessageRules rules;
     private final Consumer<Envelope> backlogFull;
-    private final PendingPosts pendingPosts;
     private volatile boolean closed;
 
     /** The backlog of the last node that needed one. Replaced with this object's lock held. */
@@ -68,11 +63,6 @@ public final class Inbox {
         this.rules =
                 new MessageRules(config.memberId(), new RemovalCheck(environment.callback()), config.unknownTypes());
         this.backlogFull = backlogFull;
-        this.pendingPosts = new PendingPosts(environment.memory());
-    }
-
-    public PendingPosts pendingPosts() {
-        return pendingPosts;
     }
 
     /**
@@ -127,7 +117,7 @@ public final class Inbox {
      * Returns the node to which a message is about to be delivered. If that node has detached, counts the message as
      * dropped and returns null. Every delivery passes this check; earlier ones only avoid needless work.
      */
-    private @Nullable RaftCallback nodeOf(Recipient recipient, Lane lane, Envelope envelope) {
+    @Nullable RaftCallback nodeOf(Recipient recipient, Lane lane, Envelope envelope) {
         RaftCallback node = recipient.node();
         if (node == null) {
             events.droppedReceived(lane, envelope, DropReason.NO_NODE);
@@ -135,26 +125,21 @@ public final class Inbox {
         return node;
     }
 
-    /**
-     * Returns the node to which a post or snapshot is about to be delivered.
-     *
-     * @throws NodeDetachedException if that node has detached. The message has been counted as dropped
-     */
-    public RaftCallback requireNode(Recipient recipient, Envelope posted) {
-        RaftCallback node = nodeOf(recipient, Lane.PIPELINE, posted);
-        if (node == null) {
-            throw new NodeDetachedException();
-        }
-        return node;
-    }
-
-    private @Nullable DropReason check(Lane lane, Envelope envelope) {
+    /** Returns why a message is invalid, or null if it is valid. */
+    @Nullable DropReason check(Lane lane, Envelope envelope) {
         return envelope.group() == Envelope.NO_GROUP
                 ? rules.checkReceived(envelope.message(), peer, lane)
                 : rules.checkInGroup(envelope.message(), peer, lane);
     }
 
-    private static CompletionStage<Void> requireStage(CompletionStage<Void> result) {
+    /** Like {@link #check}, for a message that arrives with snapshot data. */
+    @Nullable DropReason checkSnapshot(Envelope envelope) {
+        return envelope.group() == Envelope.NO_GROUP
+                ? rules.checkReceivedSnapshot(envelope.message(), peer)
+                : check(Lane.PIPELINE, envelope);
+    }
+
+    static CompletionStage<Void> requireStage(CompletionStage<Void> result) {
         return Objects.requireNonNull(result, "RaftCallback.process returned null");
     }
 
@@ -247,77 +232,6 @@ public final class Inbox {
                     ? Lane.MESSAGE
                     : Lane.inGroup(envelope.message().getType());
         }
-    }
-
-    /**
-     * Delivers a posted message.
-     *
-     * @return the result of {@link RaftCallback#process}
-     * @throws Exception if the callback throws or the node has detached
-     */
-    public CompletionStage<Void> deliverPost(Recipient recipient, Message m) throws Exception {
-        Envelope envelope = new Envelope(peer, Envelope.NO_GROUP, m);
-        RaftCallback node = requireNode(recipient, envelope);
-        acceptPost(m);
-        try {
-            CompletionStage<Void> accepted = requireStage(environment.hooks().processPost(envelope, node));
-            return Stages.isDone(accepted)
-                    ? RaftCallback.ACCEPTED
-                    : accepted.whenComplete((done, failure) -> {
-                        if (failure != null) {
-                            postFailed(m, Failures.cause(failure));
-                        }
-                    });
-        } catch (Exception | Error e) {
-            postFailed(m, e);
-            throw e;
-        } finally {
-            Interrupts.clear();
-        }
-    }
-
-    private void postFailed(Message m, Throwable failure) {
-        if (failure instanceof Error error) {
-            FatalErrors.report(error);
-        } else if (!(failure instanceof CustomResponse)) {
-            events.emit(new PeerEvent.ProcessFailed(Lane.PIPELINE, m.getType(), failure));
-        }
-    }
-
-    /** Validates a posted message. If it is invalid, counts it as dropped and returns the reason. */
-    public Optional<DropReason> checkPost(Message m) {
-        Envelope envelope = new Envelope(peer, Envelope.NO_GROUP, m);
-        return countDrop(envelope, check(Lane.PIPELINE, envelope));
-    }
-
-    /**
-     * Validates a message that arrives with snapshot data. If the message is invalid, counts it as dropped and returns
-     * the reason.
-     */
-    public Optional<DropReason> checkSnapshot(long group, Message m) {
-        Envelope envelope = new Envelope(peer, group, m);
-        return countDrop(
-                envelope,
-                group == Envelope.NO_GROUP ? rules.checkReceivedSnapshot(m, peer) : check(Lane.PIPELINE, envelope));
-    }
-
-    private Optional<DropReason> countDrop(Envelope posted, @Nullable DropReason reason) {
-        if (reason != null) {
-            events.droppedReceived(Lane.PIPELINE, posted, reason);
-        }
-        return Optional.ofNullable(reason);
-    }
-
-    /**
-     * Counts a posted message as received. The caller is responsible for delivering the message and any snapshot data.
-     */
-    public void acceptPost(Message m) {
-        events.received(Lane.PIPELINE, m.getType(), 1, m.getSerializedSize());
-    }
-
-    /** Returns the recipient of a stream or upload that begins now. */
-    public Recipient recipient() {
-        return environment.node().recipient();
     }
 
     boolean isClosed() {

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * delivered, even if its connection has been closed, so the connection limits do not bound this memory. Bulk and urgent
  * messages are counted separately, so that waiting entries do not block heartbeats. Thread-safe.
  */
-public final class PendingPosts {
+final class PendingPosts {
     /**
      * The minimum value of the per-peer limit on pending posts. A sender has at most four posts in flight, so more than
      * four can be pending only if the sender has abandoned some of them.
@@ -40,7 +40,7 @@ public final class PendingPosts {
      * @return an action to run exactly once, when the delivery has succeeded or failed
      * @throws MemoryLimitException if too many posts are waiting
      */
-    public Runnable add(Envelope post) {
+    Runnable add(Envelope post) {
         long share = budget.maxBytes() / budget.peers() / BUDGET_BYTES_PER_POST;
         int limit = (int) Math.max(MIN_LIMIT, Math.min(MAX_LIMIT, share));
         AtomicInteger pending = QueuedMessage.isBulk(post) ? bulk : urgent;

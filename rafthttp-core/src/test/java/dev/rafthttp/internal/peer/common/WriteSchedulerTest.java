@@ -16,6 +16,7 @@ import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerHarness;
+import dev.rafthttp.internal.peer.PeerParts;
 import dev.rafthttp.internal.peer.send.WriterHarness;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.ManualExecutor;
@@ -85,7 +86,7 @@ class WriteSchedulerTest {
                     false,
                     new ScriptedPoster());
             ScriptedSink sink = new ScriptedSink();
-            WriterHarness.attach(peer.writer(StreamType.MESSAGE), sink, new MessageEncoder(), true);
+            WriterHarness.attach(PeerParts.writer(peer, StreamType.MESSAGE), sink, new MessageEncoder(), true);
             fixture.scheduler.advance(Duration.ofMillis(1));
             peers.add(peer);
             sinks.add(sink);

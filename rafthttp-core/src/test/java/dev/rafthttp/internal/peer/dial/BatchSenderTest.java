@@ -39,7 +39,8 @@ class BatchSenderTest {
 
     private final BatchSender sender = new BatchSender(
             harness.fixture.environment(),
-            harness.peer,
+            harness.peer.id(),
+            harness.peer.streams()::attach,
             StreamType.MESSAGE,
             (batch, outcome) -> {
                 assertThat(inFlight).isEmpty();

@@ -8,6 +8,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.PeerHarness;
+import dev.rafthttp.internal.peer.PeerParts;
 import dev.rafthttp.internal.peer.common.DialedStream;
 import dev.rafthttp.internal.peer.common.Incarnation;
 import dev.rafthttp.internal.peer.common.UrlPicker;
@@ -59,8 +60,8 @@ class StreamDialerTest {
             return certificates;
         }
     };
-    private final StreamDialer dialer =
-            new StreamDialer(harness.fixture.environment(), connector, harness.peer, StreamType.MESSAGE);
+    private final StreamDialer dialer = new StreamDialer(
+            harness.fixture.environment(), connector, PeerParts.dialTarget(harness.peer), StreamType.MESSAGE);
 
     /** A dial that remains pending until the test completes it. */
     private final class Dial implements DialedStream {
@@ -113,7 +114,7 @@ class StreamDialerTest {
 
     @BeforeEach
     void start() {
-        harness.peer.mailbox().execute(dialer::start);
+        PeerParts.mailbox(harness.peer).execute(dialer::start);
     }
 
     @AfterEach
@@ -170,7 +171,7 @@ class StreamDialerTest {
     }
 
     private void poll() {
-        harness.peer.mailbox().execute(() -> {
+        PeerParts.mailbox(harness.peer).execute(() -> {
             dialer.closeIfInvalid();
             dialer.review(0);
         });
@@ -179,10 +180,10 @@ class StreamDialerTest {
 
     @Test
     void shouldSkipBackoffOncePerIncarnation() {
-        harness.peer.restarts().onStart(dialer::skipBackoff);
+        PeerParts.restarts(harness.peer).onStart(dialer::skipBackoff);
         for (String process : List.of("a", "a", "b", "b")) {
             failDial();
-            harness.peer.restarts().requested(new Incarnation(process, 0));
+            PeerParts.restarts(harness.peer).requested(new Incarnation(process, 0));
         }
 
         assertThat(dials).hasSize(3);
@@ -305,7 +306,7 @@ class StreamDialerTest {
 
     @Test
     void shouldNotFallBackToBatchesWhenDialIsAbandoned() {
-        harness.peer.mailbox().execute(() -> dialer.abandon(RESET));
+        PeerParts.mailbox(harness.peer).execute(() -> dialer.abandon(RESET));
 
         awaitRedial();
 
@@ -415,7 +416,7 @@ class StreamDialerTest {
         accept(true);
         awaitRedial();
         Dial successor = accept(true);
-        harness.peer.mailbox().execute(() -> {
+        PeerParts.mailbox(harness.peer).execute(() -> {
             successor.listener.acknowledged(1);
             successor.listener.lost();
         });
@@ -459,11 +460,13 @@ class StreamDialerTest {
     void shouldBackOffWhenDialsFail(Dialect dialect) {
         PeerHarness other = new PeerHarness(config -> config, dialect, false);
         dials.clear();
-        other.peer
-                .mailbox()
+        PeerParts.mailbox(other.peer)
                 .execute(
-                        new StreamDialer(other.fixture.environment(), connector, other.peer, StreamType.MESSAGE)
-                                ::start);
+                        new StreamDialer(
+                                other.fixture.environment(),
+                                connector,
+                                PeerParts.dialTarget(other.peer),
+                                StreamType.MESSAGE)::start);
 
         for (int millis = 0; millis < 10_000; millis += 10) {
             last().isBlockable = false;

@@ -10,6 +10,7 @@ import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.PeerHarness;
+import dev.rafthttp.internal.peer.PeerParts;
 import dev.rafthttp.internal.peer.common.StreamSink;
 import dev.rafthttp.testkit.ExpectedErrors;
 import java.io.IOException;
@@ -90,8 +91,12 @@ class AckWriterTest {
 
     private void accept(Consumer<Throwable> closed) {
         receiver = harness.peer
-                .inbound(StreamType.MESSAGE)
-                .accept(harness.peer.inbox().recipient(), new ScriptedInbound(closed), Duration.ofDays(1));
+                .streams()
+                .accept(
+                        StreamType.MESSAGE,
+                        PeerParts.recipient(harness.peer),
+                        new ScriptedInbound(closed),
+                        Duration.ofDays(1));
         acks = receiver.acknowledgeTo(out, CONFIG);
     }
 
@@ -231,7 +236,8 @@ class AckWriterTest {
         int calls = 20_000;
         Runnable ticker = () -> {
             for (int i = 0; i < calls; i++) {
-                harness.peer.mailbox().execute(() -> acks.tick(harness.fixture.scheduler.nanoTime() + IDLE.toNanos()));
+                PeerParts.mailbox(harness.peer)
+                        .execute(() -> acks.tick(harness.fixture.scheduler.nanoTime() + IDLE.toNanos()));
             }
         };
         CompletableFuture.allOf(

@@ -7,6 +7,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.internal.peer.PeerHarness;
+import dev.rafthttp.internal.peer.PeerParts;
 import dev.rafthttp.internal.peer.common.Batch;
 import dev.rafthttp.internal.peer.common.Batch.Position;
 import dev.rafthttp.internal.peer.common.Extensions;
@@ -24,8 +25,13 @@ class BatchReceiverTest {
 
     private final PeerHarness harness = new PeerHarness();
     private BatchReceiver receiver = harness.peer
-            .inbound(StreamType.MESSAGE)
-            .acceptBatches(harness.peer.inbox().recipient(), "one", new RequestId("process", 2), Extensions.NONE);
+            .streams()
+            .acceptBatches(
+                    StreamType.MESSAGE,
+                    PeerParts.recipient(harness.peer),
+                    "one",
+                    new RequestId("process", 2),
+                    Extensions.NONE);
 
     /**
      * Posts a batch and returns a list that collects its outcomes. Each outcome is either a response with the number of
@@ -116,7 +122,7 @@ class BatchReceiverTest {
 
         assertThat(last(FRAME)).containsExactly("consumed 1");
 
-        assertThat(harness.peer.inbound(StreamType.MESSAGE).isOpen()).isFalse();
+        assertThat(harness.peer.streams().isReceiving(StreamType.MESSAGE)).isFalse();
         assertThat(last(FRAME)).containsExactly("consumed 1");
         assertThat(post(FRAME, 2 * FRAME)).containsExactly("UNKNOWN_STREAM");
         assertThat(harness.metrics.count("corrupt", Lane.MESSAGE)).isZero();
@@ -135,7 +141,7 @@ class BatchReceiverTest {
         assertThat(post(new Batch(0, Position.MIDDLE, ByteBuffer.allocate(8).putLong(0, -1))))
                 .containsExactly("UNKNOWN_STREAM");
 
-        assertThat(harness.peer.inbound(StreamType.MESSAGE).isOpen()).isFalse();
+        assertThat(harness.peer.streams().isReceiving(StreamType.MESSAGE)).isFalse();
     }
 
     @Test
@@ -144,16 +150,21 @@ class BatchReceiverTest {
         List<String> held = post(0, 2 * FRAME);
 
         BatchReceiver newer = harness.peer
-                .inbound(StreamType.MESSAGE)
-                .acceptBatches(harness.peer.inbox().recipient(), "two", new RequestId("process", 3), Extensions.NONE);
+                .streams()
+                .acceptBatches(
+                        StreamType.MESSAGE,
+                        PeerParts.recipient(harness.peer),
+                        "two",
+                        new RequestId("process", 3),
+                        Extensions.NONE);
         harness.raft.backpressure().release();
         harness.pass(1000);
 
         assertThat(held).containsExactly("UNKNOWN_STREAM");
         assertThat(last(2 * FRAME)).containsExactly("UNKNOWN_STREAM");
         assertThat(harness.processed()).containsExactly("MsgHeartbeat 1");
-        assertThat(harness.peer.inbound(StreamType.MESSAGE).batches("one")).isEmpty();
-        assertThat(harness.peer.inbound(StreamType.MESSAGE).batches("two")).contains(newer);
+        assertThat(harness.peer.streams().batches(StreamType.MESSAGE, "one")).isEmpty();
+        assertThat(harness.peer.streams().batches(StreamType.MESSAGE, "two")).contains(newer);
     }
 
     @Test
@@ -172,28 +183,34 @@ class BatchReceiverTest {
         List<Throwable> closed = new ArrayList<>();
 
         harness.peer
-                .inbound(StreamType.MESSAGE)
+                .streams()
                 .accept(
-                        harness.peer.inbox().recipient(),
+                        StreamType.MESSAGE,
+                        PeerParts.recipient(harness.peer),
                         new ScriptedInbound(closed::add),
                         PeerHarness.MAX_SILENCE,
                         earlier,
                         Extensions.NONE);
         BatchReceiver late = harness.peer
-                .inbound(StreamType.MESSAGE)
-                .acceptBatches(harness.peer.inbox().recipient(), "late", earlier, Extensions.NONE);
+                .streams()
+                .acceptBatches(StreamType.MESSAGE, PeerParts.recipient(harness.peer), "late", earlier, Extensions.NONE);
 
         assertThat(closed).hasSize(1);
         assertThat(late.isClosed()).isTrue();
-        assertThat(harness.peer.inbound(StreamType.MESSAGE).batches("one")).containsSame(receiver);
+        assertThat(harness.peer.streams().batches(StreamType.MESSAGE, "one")).containsSame(receiver);
         assertThat(post(0, FRAME)).containsExactly("consumed 1");
     }
 
     @Test
     void shouldReplaceStreamWhenRestartedPeerUsesLowerDialNumber() {
         harness.peer
-                .inbound(StreamType.MESSAGE)
-                .acceptBatches(harness.peer.inbox().recipient(), "new", new RequestId("restarted", 1), Extensions.NONE);
+                .streams()
+                .acceptBatches(
+                        StreamType.MESSAGE,
+                        PeerParts.recipient(harness.peer),
+                        "new",
+                        new RequestId("restarted", 1),
+                        Extensions.NONE);
 
         assertThat(receiver.isClosed()).isTrue();
     }
@@ -201,8 +218,9 @@ class BatchReceiverTest {
     @Test
     void shouldRejectBatchWhenStreamWasClosedWhileBeingAccepted() {
         receiver = new BatchReceiver(harness.fixture.environment(config -> config), Extensions.NONE, stream -> {
-            InboundLane lane = harness.peer.inbound(StreamType.MESSAGE);
-            StreamReceiver accepted = lane.accept(harness.peer.inbox().recipient(), stream, Duration.ofSeconds(5));
+            InboundLane lane = PeerParts.inbound(harness.peer, StreamType.MESSAGE);
+            StreamReceiver accepted = lane.accept(
+                    PeerParts.recipient(harness.peer), stream, Duration.ofSeconds(5), null, Extensions.NONE);
             accepted.close(new IOException("the node has detached"));
             harness.settle();
             return accepted;

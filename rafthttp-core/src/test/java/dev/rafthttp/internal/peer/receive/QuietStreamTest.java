@@ -15,6 +15,7 @@ import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.codec.MsgAppV2Encoder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.PeerHarness;
+import dev.rafthttp.internal.peer.PeerParts;
 import dev.rafthttp.internal.peer.common.Acknowledgement;
 import dev.rafthttp.internal.peer.common.Extensions;
 import dev.rafthttp.internal.peer.common.StreamLimits;
@@ -186,12 +187,13 @@ class QuietStreamTest {
                     ? new MsgAppV2Encoder(TestMessages.REMOTE, TestMessages.LOCAL, FrameLimits.DEFAULT)
                     : new MessageEncoder();
             OutboundStream stream =
-                    harness.peer.writer(type).newStream(sink, encoder, true, QUIET, StreamLimits.UNSTATED);
-            harness.peer.writer(type).attach(stream);
+                    PeerParts.writer(harness.peer, type).newStream(sink, encoder, true, QUIET, StreamLimits.UNSTATED);
+            PeerParts.writer(harness.peer, type).attach(stream);
             receiver = harness.peer
-                    .inbound(type)
+                    .streams()
                     .accept(
-                            harness.peer.inbox().recipient(),
+                            type,
+                            PeerParts.recipient(harness.peer),
                             new ScriptedInbound(),
                             config.timers().streamTimeout(),
                             null,

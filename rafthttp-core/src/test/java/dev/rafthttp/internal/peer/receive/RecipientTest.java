@@ -13,6 +13,7 @@ import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerHarness;
+import dev.rafthttp.internal.peer.PeerParts;
 import dev.rafthttp.internal.peer.common.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import java.util.List;
@@ -31,16 +32,17 @@ class RecipientTest {
 
     private void propose(Recipient recipient, long group, long number) {
         Envelope envelope = new Envelope(PeerHarness.ID, group, TestMessages.fromPeer(TestMessages.proposal(number)));
-        var unused = peer.inbox().take(recipient, group == Envelope.NO_GROUP ? Lane.MESSAGE : Lane.MSGAPP, envelope);
+        var unused = PeerParts.inbox(peer)
+                .take(recipient, group == Envelope.NO_GROUP ? Lane.MESSAGE : Lane.MSGAPP, envelope);
     }
 
     @Test
     void shouldCloseStreamThatWasRequestedBeforeNodeWasReplaced() {
         environment.node().replace(next);
-        peer.nodeReplaced();
+        peer.streams().nodeReplaced();
 
         StreamReceiver stream =
-                peer.inbound(StreamType.MESSAGE).accept(first, new ScriptedInbound(), PeerHarness.MAX_SILENCE);
+                peer.streams().accept(StreamType.MESSAGE, first, new ScriptedInbound(), PeerHarness.MAX_SILENCE);
 
         assertThat(stream.isClosed()).isTrue();
     }
@@ -48,7 +50,7 @@ class RecipientTest {
     @Test
     void shouldRejectMessagesUntilStreamOfDetachedNodeIsClosed() {
         StreamReceiver stream =
-                peer.inbound(StreamType.MESSAGE).accept(first, new ScriptedInbound(), PeerHarness.MAX_SILENCE);
+                peer.streams().accept(StreamType.MESSAGE, first, new ScriptedInbound(), PeerHarness.MAX_SILENCE);
         environment.node().replace(next);
 
         stream.receive(PeerHarness.frames(TestMessages.heartbeat(1), TestMessages.proposal(2)));
@@ -65,7 +67,7 @@ class RecipientTest {
         propose(first, group, 1);
         propose(first, group, 2);
         environment.node().replace(next);
-        peer.nodeReplaced();
+        peer.streams().nodeReplaced();
 
         propose(first, group, 3);
         propose(environment.node().recipient(), group, 4);

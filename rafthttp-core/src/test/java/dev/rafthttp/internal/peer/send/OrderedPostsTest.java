@@ -18,6 +18,7 @@ import dev.rafthttp.internal.peer.common.Extensions;
 import dev.rafthttp.internal.peer.common.Incarnation;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -39,6 +40,18 @@ class OrderedPostsTest {
         harness.poster.outcome(0).delivered();
 
         assertThat(harness.posted()).containsExactly("MsgApp 1", "MsgHeartbeat 4", "MsgApp 2");
+    }
+
+    @Test
+    void shouldEndWatchWhenLaneQueueIsDiscarded() {
+        BooleanSupplier isSendable = harness.peer.watchQueue(Envelope.of(app(1)));
+        harness.failDials();
+        assertThat(isSendable.getAsBoolean()).isTrue();
+
+        harness.attach(StreamType.MSGAPP, stream).close(new IOException("reset"));
+        harness.failDials();
+
+        assertThat(isSendable.getAsBoolean()).isFalse();
     }
 
     @Test
@@ -107,11 +120,11 @@ class OrderedPostsTest {
 
     @Test
     void shouldKeepQueueOfAttachedStreamWhenPostCannotConnect() {
-        harness.peer.incarnationAnnounced(stream.reader());
+        harness.peer.identity().incarnationAnnounced(stream.reader());
         harness.send(app(1), app(2));
         harness.attach(StreamType.MSGAPP, stream);
 
-        harness.peer.incarnationAnnounced(null);
+        harness.peer.identity().incarnationAnnounced(null);
         harness.poster.outcome(0).failed(new IOException("cannot connect"));
         harness.settle();
 
@@ -120,9 +133,9 @@ class OrderedPostsTest {
 
     @Test
     void shouldKeepOnlyAppendsForNewIncarnationWhenPeerHasRestarted() {
-        harness.peer.incarnationAnnounced(new Incarnation("old", 0));
+        harness.peer.identity().incarnationAnnounced(new Incarnation("old", 0));
         harness.send(app(1), app(2));
-        harness.peer.incarnationAnnounced(stream.reader());
+        harness.peer.identity().incarnationAnnounced(stream.reader());
         harness.attach(StreamType.MSGAPP, stream);
         harness.send(app(3), app(4));
 
@@ -137,7 +150,7 @@ class OrderedPostsTest {
     void shouldNotDelayOtherGroupsWhenPostIsPending() {
         harness.send(app(1), app(2));
         Extensions groups = Extensions.offer(PeerFixture.config(config -> config.groups(true)), true);
-        harness.peer.attach(StreamType.MSGAPP, stream, groups, null);
+        harness.peer.streams().attach(StreamType.MSGAPP, stream, groups, null);
 
         harness.peer.send(new Envelope(PeerHarness.ID, 7, app(3)));
         harness.settle();
@@ -175,10 +188,10 @@ class OrderedPostsTest {
 
     @Test
     void shouldDropWaitingAppendsWhenPeerHasRestarted() {
-        harness.peer.incarnationAnnounced(new Incarnation("a", 0));
+        harness.peer.identity().incarnationAnnounced(new Incarnation("a", 0));
         harness.send(app(1), app(2));
 
-        harness.peer.incarnationAnnounced(new Incarnation("b", 0));
+        harness.peer.identity().incarnationAnnounced(new Incarnation("b", 0));
         harness.attach(StreamType.MSGAPP, stream);
         harness.poster.outcome(0).rejected(new PeerUnreachableException("outcome unknown"));
         harness.settle();

@@ -1,0 +1,82 @@
+package dev.rafthttp.internal.peer;
+
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.peer.common.Incarnation;
+import dev.rafthttp.internal.peer.common.RestartDetector;
+import dev.rafthttp.internal.peer.receive.DuplicateMemberDetector;
+import dev.rafthttp.internal.peer.receive.StreamOrigin;
+import dev.rafthttp.internal.peer.send.Pipeline;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks who is behind a {@link Peer}'s member ID. The member may restart, run twice by mistake, or lose the trust in
+ * its certificate. The network code reports what each request and response reveals about that. Thread-safe.
+ */
+public final class PeerIdentity {
+    private final Pipeline pipeline;
+    private final RestartDetector restarts;
+    private final DuplicateMemberDetector duplicates;
+    private final Set<Runnable> certificateChecks = ConcurrentHashMap.newKeySet();
+
+    PeerIdentity(Pipeline pipeline, RestartDetector restarts, DuplicateMemberDetector duplicates) {
+        this.pipeline = pipeline;
+        this.restarts = restarts;
+        this.duplicates = duplicates;
+    }
+
+    /** Returns the peer's last known incarnation, to which posts are addressed, or null if it is unknown. */
+    public @Nullable Incarnation incarnation() {
+        return pipeline.addressee();
+    }
+
+    /** Records the incarnation that the peer stated, or null if the peer states none or is not running. */
+    public void incarnationAnnounced(@Nullable Incarnation incarnation) {
+        pipeline.address(incarnation);
+    }
+
+    /** Records the incarnation that sent an authenticated request, or null if it states none, as with etcd. */
+    public void requested(@Nullable Incarnation sender) {
+        // A remote is not dialed, so only the rejection of the next post would reveal its new node. A request from
+        // another process proves nothing, because it may be late.
+        Incarnation known = incarnation();
+        if (known != null && known.precedes(sender)) {
+            incarnationAnnounced(sender);
+        }
+        restarts.requested(sender);
+    }
+
+    /** Records the incarnation that responded to a probe, or null if the response stated none. */
+    public void probed(@Nullable Incarnation responder) {
+        duplicates.probed(responder);
+    }
+
+    /** Assigns a lane to the requesting process, or returns another process that has priority. */
+    public Optional<StreamOrigin> claimStream(StreamType type, StreamOrigin origin) {
+        return duplicates.claimStream(type, origin);
+    }
+
+    /** Returns the process that has priority over the sender of a post, or empty if the post is allowed. */
+    public Optional<StreamOrigin> checkPost(StreamOrigin origin) {
+        return duplicates.checkPost(origin);
+    }
+
+    /**
+     * Registers the certificate check of a stream that the peer has dialed, and runs it.
+     *
+     * @param check closes the stream if its certificate is no longer trusted
+     * @return a task that unregisters the check
+     */
+    public Runnable watchCertificate(Runnable check) {
+        certificateChecks.add(check);
+        check.run();
+        return () -> certificateChecks.remove(check);
+    }
+
+    /** Runs all certificate checks. Call when the peer's URLs, its name or the TLS files may have changed. */
+    public void recheckCertificates() {
+        certificateChecks.forEach(Runnable::run);
+    }
+}

@@ -1,0 +1,48 @@
+package dev.rafthttp.internal.peer.dial;
+
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.peer.common.PeerEvents;
+import dev.rafthttp.internal.peer.common.RestartDetector;
+import dev.rafthttp.internal.peer.common.UrlPicker;
+import dev.rafthttp.internal.peer.receive.DuplicateMemberDetector;
+import dev.rafthttp.internal.peer.send.StreamWriter;
+import dev.rafthttp.internal.util.Mailbox;
+import dev.rafthttp.spi.PeerEvent;
+import java.net.URI;
+
+/**
+ * The parts of a peer that its dialers use. The peer passes them to the dialers when it creates them.
+ *
+ * @param mailbox owns the dialers' state
+ */
+public record DialTarget(
+        MemberId id,
+        Dialect dialect,
+        UrlPicker urls,
+        PeerEvents events,
+        Mailbox mailbox,
+        StreamWriter msgApp,
+        StreamWriter message,
+        RestartDetector restarts,
+        DuplicateMemberDetector duplicates) {
+
+    /** Detaches a lane after a failed dial, and switches to the peer's next URL. */
+    public void dialFailed(StreamType type, URI url, RaftTransportException cause, boolean isCanceled) {
+        urls.dialFailed(url);
+        var event = new PeerEvent.DialFailed(type, cause, isCanceled);
+        if (dialect == Dialect.ETCD && type == StreamType.MSGAPP) {
+            // The dialed stream is inbound. In the bulk mailbox, the event could be overtaken by the next StreamOpened.
+            msgApp.dialFailed();
+            events.emit(event);
+        } else {
+            writer(type).dialFailed(event);
+        }
+    }
+
+    StreamWriter writer(StreamType type) {
+        return type == StreamType.MSGAPP ? msgApp : message;
+    }
+}

@@ -1,0 +1,56 @@
+package dev.rafthttp.internal.peer;
+
+import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.peer.common.LocalNode.Recipient;
+import dev.rafthttp.internal.peer.common.RestartDetector;
+import dev.rafthttp.internal.peer.dial.DialTarget;
+import dev.rafthttp.internal.peer.receive.InboundLane;
+import dev.rafthttp.internal.peer.receive.Inbox;
+import dev.rafthttp.internal.peer.send.StreamWriter;
+import dev.rafthttp.internal.util.Mailbox;
+import java.net.URI;
+
+/** Gives tests access to the components that a {@link Peer} does not expose. */
+public final class PeerParts {
+    private PeerParts() {}
+
+    public static StreamWriter writer(Peer peer, StreamType type) {
+        return peer.streams().writer(type);
+    }
+
+    public static InboundLane inbound(Peer peer, StreamType type) {
+        return peer.streams().inbound(type);
+    }
+
+    public static Inbox inbox(Peer peer) {
+        return peer.streams().inbox();
+    }
+
+    public static Recipient recipient(Peer peer) {
+        return peer.environment().node().recipient();
+    }
+
+    public static Lane laneOf(Peer peer, Envelope envelope) {
+        return peer.laneOf(envelope);
+    }
+
+    public static DialTarget dialTarget(Peer peer) {
+        return peer.dialTarget();
+    }
+
+    public static Mailbox mailbox(Peer peer) {
+        return peer.dialTarget().mailbox();
+    }
+
+    public static RestartDetector restarts(Peer peer) {
+        return peer.dialTarget().restarts();
+    }
+
+    public static void dialFailed(
+            Peer peer, StreamType type, URI url, RaftTransportException cause, boolean isCanceled) {
+        peer.dialTarget().dialFailed(type, url, cause, isCanceled);
+    }
+}
