@@ -38,7 +38,7 @@ class MemberIdentityIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String REJECTED = "HTTP/1.1 412 Precondition Failed";
 
-    private final LogLines rejections = LogLines.named("dev.rafthttp.internal.server.ClusterGuard");
+    private final LogLines rejections = LogLines.named("dev.rafthttp.internal.server.Rejections");
     private final LogLines dials = LogLines.named("dev.rafthttp.internal.health.OutageLog");
     private final TestCa ca = new TestCa("ca");
     private final Queue<Message> received = new ConcurrentLinkedQueue<>();

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class TwoProcessesIT {
     private static final List<Lane> LANES = List.of(Lane.MSGAPP, Lane.MESSAGE);
 
-    private final LogLines rejections = LogLines.named("dev.rafthttp.internal.server.ClusterGuard");
+    private final LogLines rejections = LogLines.named("dev.rafthttp.internal.server.Rejections");
     private final LogLines outages = LogLines.named("dev.rafthttp.internal.health.OutageLog");
     private final TestMember first = new TestMember(1, (lane, message) -> {});
     // Two processes for member 2 with the same host and advertised URL.

@@ -300,7 +300,7 @@ class PostIT extends RelayFixture {
     @Test
     void shouldRateLimitWarningsForUndecodablePosts() {
         int posts = 10;
-        try (LogLines log = LogLines.named("dev.rafthttp.internal.server.ClusterGuard")) {
+        try (LogLines log = LogLines.named("dev.rafthttp.internal.server.Rejections")) {
             for (int i = 0; i < posts; i++) {
                 try (RawConnection client = RawConnection.to(frontend)) {
                     client.send(headers("Content-Length: 3")).send(new byte[] {0x0a, 0x7f, 0x01});

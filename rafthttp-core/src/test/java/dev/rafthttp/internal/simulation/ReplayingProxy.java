@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Forwards non-streaming requests to a member. While faults are enabled, it also delays and duplicates requests and
- * returns gateway errors. The receiving side mirrors the server module's {@code ClusterGuard}.
+ * returns gateway errors. The receiving side mirrors the server module's {@code ReplayGuard}.
  */
 final class ReplayingProxy {
     /**

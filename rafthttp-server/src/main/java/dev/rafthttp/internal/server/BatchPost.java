@@ -70,7 +70,7 @@ final class BatchPost {
      */
     static void read(
             PeerEnvironment environment,
-            ClusterGuard guard,
+            Rejections rejections,
             HttpServletRequest request,
             Headers headers,
             BatchReceiver stream,
@@ -80,11 +80,11 @@ final class BatchPost {
         Runnable onComplete = () -> {
             charge.close();
             ByteBuffer bytes = ByteBuffer.wrap(body.take().toByteArray());
-            stream.receive(new Batch(headers.offset, headers.position, bytes), responder(guard, exchange));
+            stream.receive(new Batch(headers.offset, headers.position, bytes), responder(rejections, exchange));
         };
         body.read(request, environment.executor(), onComplete, cause -> {
             charge.close();
-            guard.rejectOrAbort(exchange, cause);
+            rejections.rejectOrAbort(exchange, cause);
         });
     }
 
@@ -93,7 +93,7 @@ final class BatchPost {
     }
 
     /** Returns a responder that writes the result of a batch to the exchange. */
-    static BatchReceiver.Responder responder(ClusterGuard guard, AsyncContext exchange) {
+    static BatchReceiver.Responder responder(Rejections rejections, AsyncContext exchange) {
         return new BatchReceiver.Responder() {
             @Override
             public void respond(Batch.Response result) {
@@ -116,7 +116,7 @@ final class BatchPost {
 
             @Override
             public void reject(RejectionReason rejection, String reason) {
-                ignoreIfCompleted(() -> guard.reject(exchange, new RejectedException(rejection, reason)));
+                ignoreIfCompleted(() -> rejections.reject(exchange, new RejectedException(rejection, reason)));
             }
         };
     }

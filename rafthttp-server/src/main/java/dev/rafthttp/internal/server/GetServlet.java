@@ -12,7 +12,8 @@ import jakarta.servlet.http.HttpServletResponse;
  * present that peer's certificate.
  */
 final class GetServlet extends HttpServlet {
-    private final transient ClusterGuard guard;
+    private final transient Admission admission;
+    private final transient Rejections rejections;
     private final transient Responder responder;
 
     /** Builds the response. Must be thread-safe. */
@@ -22,8 +23,9 @@ final class GetServlet extends HttpServlet {
         String respond(HttpServletResponse response);
     }
 
-    GetServlet(ClusterGuard guard, Responder responder) {
-        this.guard = guard;
+    GetServlet(Admission admission, Rejections rejections, Responder responder) {
+        this.admission = admission;
+        this.rejections = rejections;
         this.responder = responder;
     }
 
@@ -37,9 +39,9 @@ final class GetServlet extends HttpServlet {
             return;
         }
         try {
-            guard.checkClaimedId(request);
+            admission.admitQuery(request);
         } catch (RejectedException e) {
-            guard.reject(Exchanges.open(request), e);
+            rejections.reject(Exchanges.open(request), e);
             return;
         }
         // Build the body before entering asynchronous mode, so that an Error can still produce a 503.

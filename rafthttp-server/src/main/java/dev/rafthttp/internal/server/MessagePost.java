@@ -13,7 +13,6 @@ import dev.rafthttp.internal.http.LingeringClose;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.common.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Messages;
 import dev.rafthttp.internal.protocol.RejectionReason;
@@ -25,7 +24,6 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -36,9 +34,9 @@ import org.jspecify.annotations.Nullable;
 final class MessagePost implements ContentReader.Sink {
 
     private final PeerEnvironment environment;
-    private final ClusterGuard guard;
-    private final Recipient recipient;
-    private final Optional<Peer> sender;
+    private final Admission admission;
+    private final Rejections rejections;
+    private final AdmittedPost post;
     private final AsyncContext exchange;
     private final Quota.Charge charge;
     private final Executor decoder;
@@ -49,26 +47,21 @@ final class MessagePost implements ContentReader.Sink {
      */
     private @Nullable LingeringClose drain;
 
-    /**
-     * @param sender the sender, if the request headers identify it
-     * @param charge closed when the exchange ends
-     * @param contentLength the Content-Length, or -1 if the body is chunked
-     */
+    /** @param contentLength the Content-Length, or -1 if the body is chunked */
     MessagePost(
             PeerEnvironment environment,
-            ClusterGuard guard,
-            Recipient recipient,
-            Optional<Peer> sender,
+            Admission admission,
+            Rejections rejections,
+            AdmittedPost post,
             AsyncContext exchange,
-            Quota.Charge charge,
             long contentLength) {
         this.environment = environment;
-        this.guard = guard;
-        this.recipient = recipient;
-        this.sender = sender;
+        this.admission = admission;
+        this.rejections = rejections;
+        this.post = post;
         this.exchange = exchange;
-        this.charge = charge;
-        this.decoder = sender.isPresent()
+        this.charge = post.quota().open();
+        this.decoder = post.sender().isPresent()
                 ? environment.executor()
                 : Exchanges.executor((HttpServletRequest) exchange.getRequest(), environment.executor());
         this.body = new BodyBuffer(environment, environment.config().maxMessageBytes(), contentLength, charge);
@@ -93,8 +86,8 @@ final class MessagePost implements ContentReader.Sink {
         body.takePieces();
         charge.close();
         CompletableFuture<Void> written = new CompletableFuture<>();
-        guard.reject(exchange, rejection, () -> written.complete(null));
-        drain = RejectedBody.linger(
+        rejections.reject(exchange, rejection, () -> written.complete(null));
+        drain = Rejections.linger(
                 exchange, environment.scheduler(), () -> written.thenRun(() -> Exchanges.complete(exchange)));
     }
 
@@ -158,7 +151,7 @@ final class MessagePost implements ContentReader.Sink {
 
     private void reject(RejectedException rejection) {
         charge.close();
-        guard.reject(exchange, rejection);
+        rejections.reject(exchange, rejection);
     }
 
     private Message parse() throws RejectedException {
@@ -166,7 +159,7 @@ final class MessagePost implements ContentReader.Sink {
             ByteString encoded = body.take();
             if (new UploadHeaders(((HttpServletRequest) exchange.getRequest())::getHeader)
                     .isDamaged(encoded.asReadOnlyByteBufferList())) {
-                sender.ifPresent(peer -> peer.stats().checksumMismatch(Lane.PIPELINE));
+                post.sender().ifPresent(peer -> peer.stats().checksumMismatch(Lane.PIPELINE));
                 throw new RejectedException(
                         RejectionReason.CHECKSUM_MISMATCH,
                         "request body (" + encoded.size() + " bytes) does not match its digest");
@@ -188,7 +181,7 @@ final class MessagePost implements ContentReader.Sink {
     }
 
     private CompletionStage<Void> deliver(Message message) throws RejectedException {
-        Peer peer = guard.checkMessage(message, sender, (HttpServletRequest) exchange.getRequest());
+        Peer peer = admission.admitMessage(post, message, (HttpServletRequest) exchange.getRequest());
         Envelope envelope = new Envelope(peer.id(), Envelope.NO_GROUP, message);
         Runnable finished;
         try {
@@ -206,7 +199,7 @@ final class MessagePost implements ContentReader.Sink {
 
     private CompletionStage<Void> deliver(Peer peer, Message message) throws RejectedException {
         try {
-            return peer.posts().deliver(recipient, message);
+            return peer.posts().deliver(post.recipient(), message);
         } catch (NodeDetachedException e) {
             throw new RejectedException(RejectionReason.NODE_DETACHED, String.valueOf(e.getMessage()), e);
         } catch (Exception e) {

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.http.ClientTrust;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
@@ -20,7 +21,8 @@ import org.eclipse.jetty.ee11.servlet.ServletHolder;
  * server.
  */
 public final class RaftServlets {
-    private final ClusterGuard guard;
+    private final Admission admission;
+    private final Rejections rejections;
     private final HttpServlet pipeline;
     private final HttpServlet streams;
     private final HttpServlet snapshots;
@@ -36,11 +38,14 @@ public final class RaftServlets {
      */
     public RaftServlets(
             PeerEnvironment environment, PeerRegistry registry, Optional<Uploads> uploads, Optional<TlsReloader> tls) {
-        this.guard = new ClusterGuard(environment, registry, ClientTrust.of(environment.config(), tls));
-        this.pipeline = new PipelineServlet(environment, guard);
-        this.streams = new StreamServlet(environment, guard);
-        this.snapshots = new SnapshotServlet(environment, guard, uploads);
-        this.uploads = new UploadServlet(environment, guard, uploads);
+        TransportConfig config = environment.config();
+        var certificates = new CertificateGuard(config, registry, ClientTrust.of(config, tls));
+        this.admission = new Admission(environment, registry, certificates);
+        this.rejections = new Rejections(environment, registry);
+        this.pipeline = new PipelineServlet(environment, admission, rejections);
+        this.streams = new StreamServlet(environment, admission, rejections, certificates);
+        this.snapshots = new SnapshotServlet(environment, admission, rejections, uploads);
+        this.uploads = new UploadServlet(environment, admission, rejections, uploads);
         this.endpoints = new MemberEndpoints(environment, registry);
         this.errors = new RateLimitedLogger(ErrorGuard.class, environment.scheduler()::nanoTime);
     }
@@ -57,10 +62,14 @@ public final class RaftServlets {
         mount(context, streams, Protocol.STREAM_PATH + "/*");
         mount(context, snapshots, Protocol.SNAPSHOT_PATH);
         mount(context, uploads, Protocol.UPLOADS_PATH + "/*");
-        mount(context, new GetServlet(guard, endpoints::probing), Protocol.PROBING_PATH);
-        mount(context, new GetServlet(guard, endpoints::version), Protocol.VERSION_PATH);
-        mount(context, new GetServlet(guard, endpoints::members), Protocol.MEMBERS_PATH);
-        mount(context, new GetServlet(guard, endpoints::downgradeEnabled), Protocol.DOWNGRADE_ENABLED_PATH);
+        mount(context, get(endpoints::probing), Protocol.PROBING_PATH);
+        mount(context, get(endpoints::version), Protocol.VERSION_PATH);
+        mount(context, get(endpoints::members), Protocol.MEMBERS_PATH);
+        mount(context, get(endpoints::downgradeEnabled), Protocol.DOWNGRADE_ENABLED_PATH);
+    }
+
+    private HttpServlet get(GetServlet.Responder responder) {
+        return new GetServlet(admission, rejections, responder);
     }
 
     private void mount(ServletContextHandler context, HttpServlet servlet, String path) {

@@ -2,7 +2,6 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.Direction;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportHooks.StreamRequest;
 import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.PeerUnreachableException;
@@ -17,6 +16,7 @@ import dev.rafthttp.internal.peer.receive.BatchReceiver;
 import dev.rafthttp.internal.peer.receive.RequestId;
 import dev.rafthttp.internal.peer.receive.StreamReceiver;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.server.AdmittedStream.NewStream;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -28,11 +28,12 @@ import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 
-/** A validated stream request that is waiting to be accepted or rejected. Thread-safe. */
+/** An admitted stream request that is waiting to be accepted or rejected. Thread-safe. */
 final class ServletStreamRequest implements StreamRequest {
 
     private final PeerEnvironment environment;
-    private final ClusterGuard guard;
+    private final Rejections rejections;
+    private final CertificateGuard certificates;
 
     private final Recipient recipient;
     private final Peer peer;
@@ -51,21 +52,18 @@ final class ServletStreamRequest implements StreamRequest {
 
     ServletStreamRequest(
             PeerEnvironment environment,
-            ClusterGuard guard,
-            Recipient recipient,
-            Peer peer,
-            StreamType type,
-            Direction direction,
-            @Nullable String batchesId,
+            Rejections rejections,
+            CertificateGuard certificates,
+            NewStream stream,
             HttpServletRequest request) {
-        this.batchesId = batchesId;
         this.environment = environment;
-        this.guard = guard;
-
-        this.recipient = recipient;
-        this.peer = peer;
-        this.type = type;
-        this.direction = direction;
+        this.rejections = rejections;
+        this.certificates = certificates;
+        this.recipient = stream.recipient();
+        this.peer = stream.peer();
+        this.type = stream.type();
+        this.direction = stream.direction();
+        this.batchesId = stream.batchesId();
         this.core = ServletContextRequest.getServletContextRequest(request);
         this.exchange = Exchanges.open(request);
         this.connection = core.getConnectionMetaData();
@@ -100,24 +98,26 @@ final class ServletStreamRequest implements StreamRequest {
         Extensions extensions = extensions();
         StreamReceiver receiver;
         try {
-            receiver = peer.streams().accept(type, 
+            receiver = peer.streams()
+                    .accept(
+                            type,
                             recipient,
                             stream,
                             environment.config().timers().streamTimeout(),
                             RequestId.of(core.getHeaders()::get),
                             extensions);
         } catch (PeerUnreachableException removed) {
-            reject(guard.peerClosed(removed));
+            rejections.rejectClosedPeer(exchange, removed);
             return;
         }
         try {
             response().setContentType(Protocol.OCTETS);
-            announce(peer, extensions, response());
+            Negotiation.announce(peer, extensions, response());
             Proxies.omitContinueForHaproxy(core, Exchanges.response(exchange));
             if (Proxies.isProxied(core.getHeaders())) {
                 response().setHeader(Protocol.PROXIED, "true");
             }
-            guard.closeWhenUntrusted(peer, connection, completed, receiver::close);
+            certificates.closeWhenUntrusted(peer, connection, completed, receiver::close);
             new InboundPushStream(exchange, core, stream, receiver, environment).open();
         } catch (Error e) {
             // The previous stream is already closed. Close the new stream through its receiver, so that the failure is
@@ -136,30 +136,18 @@ final class ServletStreamRequest implements StreamRequest {
             Extensions extensions = extensions();
             BatchReceiver stream =
                     peer.streams().acceptBatches(type, recipient, id, RequestId.of(core.getHeaders()::get), extensions);
-            announce(peer, extensions, response());
+            Negotiation.announce(peer, extensions, response());
             stream.receive(
-                    new Batch(0, Batch.Position.FIRST, ByteBuffer.allocate(0)), BatchPost.responder(guard, exchange));
+                    new Batch(0, Batch.Position.FIRST, ByteBuffer.allocate(0)),
+                    BatchPost.responder(rejections, exchange));
         } catch (PeerUnreachableException removed) {
-            reject(guard.peerClosed(removed));
+            rejections.rejectClosedPeer(exchange, removed);
         }
     }
 
+    /** Selects the extensions again, because the compression contexts may have run out while the request waited. */
     private Extensions extensions() {
-        return extensions(environment.config(), core);
-    }
-
-    /** Selects the extensions to use from those that the request offers. */
-    static Extensions extensions(TransportConfig config, Request request) {
-        return Extensions.pick(
-                config,
-                request.getConnectionMetaData().isSecure(),
-                token -> request.getHeaders().contains(Protocol.EXTENSIONS, token));
-    }
-
-    /** Adds the negotiated extensions and this member's limits to the response that opens a stream. */
-    static void announce(Peer peer, Extensions extensions, HttpServletResponse response) {
-        extensions.header().ifPresent(tokens -> response.setHeader(Protocol.EXTENSIONS, tokens));
-        peer.streams().ownLimits().writeTo(response::setHeader, extensions);
+        return Negotiation.select(environment.config(), core);
     }
 
     /** Accepts a stream whose response body carries the local member's messages. */
@@ -174,7 +162,8 @@ final class ServletStreamRequest implements StreamRequest {
         // WIRE: the peer waits for the response headers, so flush them before the first frame. If the flush fails, the
         // first write also fails and closes the stream.
         Exchanges.commit(exchange, () -> {
-            guard.closeWhenUntrusted(peer, connection, completed, peer.streams().attach(type, sink, false)::close);
+            certificates.closeWhenUntrusted(
+                    peer, connection, completed, peer.streams().attach(type, sink, false)::close);
         });
     }
 
@@ -183,10 +172,6 @@ final class ServletStreamRequest implements StreamRequest {
         if (responded.compareAndSet(false, true)) {
             Exchanges.respond(exchange, response);
         }
-    }
-
-    private void reject(RejectedException rejection) {
-        guard.reject(exchange, rejection);
     }
 
     private HttpServletResponse response() {

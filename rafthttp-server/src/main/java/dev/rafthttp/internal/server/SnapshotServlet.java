@@ -11,7 +11,6 @@ import dev.rafthttp.internal.http.UnauthenticatedExecutor;
 import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.common.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.server.connector.SnapshotSlots;
@@ -47,23 +46,25 @@ final class SnapshotServlet extends HttpServlet {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotServlet.class);
 
     private final transient PeerEnvironment environment;
-    private final transient ClusterGuard guard;
+    private final transient Admission admission;
+    private final transient Rejections rejections;
     private final transient Optional<Uploads> uploads;
     private final transient SnapshotSlots slots = new SnapshotSlots();
 
-    SnapshotServlet(PeerEnvironment environment, ClusterGuard guard, Optional<Uploads> uploads) {
+    SnapshotServlet(
+            PeerEnvironment environment, Admission admission, Rejections rejections, Optional<Uploads> uploads) {
         this.environment = environment;
-        this.guard = guard;
+        this.admission = admission;
+        this.rejections = rejections;
         this.uploads = uploads;
     }
 
     @Override
     protected void service(HttpServletRequest request, HttpServletResponse response) throws IOException {
         try {
-            Recipient recipient = guard.bind(request, response);
-            Optional<Peer> sender = guard.checkPost(recipient, request, response);
+            AdmittedPost post = admission.admitPost(request, response);
             CompletableFuture<Void> senderGone = new CompletableFuture<>();
-            CompletionStage<Void> delivery = receive(recipient, request, sender, senderGone);
+            CompletionStage<Void> delivery = receive(post, request, senderGone);
             AsyncContext exchange = Exchanges.open(request);
             ConnectionMetaData connection = Exchanges.metaData(request);
             EndPoint endPoint = connection.getConnection().getEndPoint();
@@ -82,7 +83,7 @@ final class SnapshotServlet extends HttpServlet {
                 respond(exchange, failure);
             });
         } catch (RejectedException e) {
-            new RejectedBody(environment, guard).rejectPost(request, e);
+            rejections.rejectPost(request, e);
         } catch (CustomResponse e) {
             Exchanges.respond(Exchanges.open(request), e);
         }
@@ -95,22 +96,22 @@ final class SnapshotServlet extends HttpServlet {
         } else if (Failures.cause(failure).getCause() instanceof CustomResponse response) {
             Exchanges.respond(exchange, response);
         } else {
-            guard.reject(exchange, rejectionFor(Failures.cause(failure)));
+            rejections.reject(exchange, rejectionFor(Failures.cause(failure)));
         }
     }
 
     /** Stores the snapshot data and delivers the message to Raft. */
     private CompletionStage<Void> receive(
-            Recipient recipient, HttpServletRequest request, Optional<Peer> sender, CompletionStage<Void> senderGone)
+            AdmittedPost post, HttpServletRequest request, CompletionStage<Void> senderGone)
             throws RejectedException, IOException {
-        Optional<MemberId> peer = sender.map(Peer::id);
+        Optional<MemberId> peer = post.sender().map(Peer::id);
         Optional<String> noSlot = slots.acquire(peer);
         if (noSlot.isPresent()) {
             throw new RejectedException(RejectionReason.SNAPSHOTS_TOO_MANY, noSlot.get());
         }
         // Reading blocks. From here on, the slots limit the threads, also for requests that name no sender.
         UnauthenticatedExecutor.releaseCurrentThread();
-        Quota.Charge charge = guard.charge(sender);
+        Quota.Charge charge = post.quota().open();
         // Hold the slot until the message is delivered, because a request that is waiting for Raft still holds its
         // input buffer.
         Runnable release = () -> {
@@ -118,7 +119,7 @@ final class SnapshotServlet extends HttpServlet {
             slots.release(peer);
         };
         try {
-            return receive(recipient, newBody(request), charge, sender, request, senderGone)
+            return receive(post, newBody(request), charge, request, senderGone)
                     .whenComplete((done, failure) -> release.run());
         } catch (Throwable e) {
             release.run();
@@ -133,16 +134,14 @@ final class SnapshotServlet extends HttpServlet {
     }
 
     private CompletionStage<Void> receive(
-            Recipient recipient,
+            AdmittedPost post,
             SnapshotBody body,
             Quota.Charge charge,
-            Optional<Peer> sender,
             HttpServletRequest request,
             CompletionStage<Void> senderGone)
             throws RejectedException {
         Message message = body.readMessage(environment.config().maxMessageBytes(), charge);
-        Peer peer = guard.checkSnapshot(message, sender, request);
-        ClusterGuard.checkReceiving(recipient);
+        Peer peer = admission.admitSnapshot(post, message, request);
         if (peer.dialect() == Dialect.PUSH && environment.config().checksums() == Checksums.ON) {
             throw notSaved(new IOException("checksums require a resumable upload"));
         }
@@ -150,7 +149,7 @@ final class SnapshotServlet extends HttpServlet {
         if (uploads.isEmpty()) {
             throw notSaved(new IOException("no snapshot receiver is configured"));
         }
-        recipient
+        post.recipient()
                 .fileReader()
                 .ifPresent(node -> node.outage(peer.id()).ifPresent(outage -> {
                     node.aborted(snapshot, outage);
@@ -161,7 +160,7 @@ final class SnapshotServlet extends HttpServlet {
         try {
             meter.setTotal(request.getContentLengthLong());
             body.reportTo(meter::add);
-            delivery = store(recipient, snapshot, body, peer, sender, request, senderGone);
+            delivery = store(post, snapshot, body, peer, request, senderGone);
         } catch (RejectedException | RuntimeException | Error e) {
             meter.end(false, body.bytes());
             throw e;
@@ -175,11 +174,10 @@ final class SnapshotServlet extends HttpServlet {
     }
 
     private CompletionStage<Void> store(
-            Recipient recipient,
+            AdmittedPost post,
             Envelope snapshot,
             SnapshotBody body,
             Peer peer,
-            Optional<Peer> sender,
             HttpServletRequest request,
             CompletionStage<Void> senderGone)
             throws RejectedException {
@@ -188,9 +186,9 @@ final class SnapshotServlet extends HttpServlet {
         try {
             staged.write(body);
             // Validate the sender again, because it may have been removed or updated while the data was being read.
-            guard.checkSnapshot(snapshot.message(), sender, request);
+            admission.checkSnapshot(post, snapshot.message(), request);
             peer.posts().countReceived(snapshot.message());
-            return staged.deliver(peer.posts(), recipient, snapshot, false)
+            return staged.deliver(peer.posts(), post.recipient(), snapshot, false)
                     .whenComplete((done, failure) -> staged.discard());
         } catch (IOException e) {
             staged.discard();

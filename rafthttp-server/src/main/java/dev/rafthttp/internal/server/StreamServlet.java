@@ -1,162 +1,116 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.Dialect;
 import dev.rafthttp.Direction;
-import dev.rafthttp.ServerVersion;
-import dev.rafthttp.StreamType;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.events.InternalEvent;
-import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.common.Batch;
 import dev.rafthttp.internal.peer.common.Extensions;
-import dev.rafthttp.internal.peer.common.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
-import dev.rafthttp.internal.peer.receive.BatchReceiver;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.server.AdmittedStream.NewStream;
+import dev.rafthttp.internal.server.AdmittedStream.NextBatch;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
-import java.io.IOException;
-import java.util.List;
-import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.eclipse.jetty.ee11.servlet.ServletContextRequest;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Serves stream requests of both dialects under {@code /raft/stream}. Corresponds to etcd's {@code streamHandler}. */
+/**
+ * Serves the long-lived streams under {@code /raft/stream}. Corresponds to etcd's {@code streamHandler}.
+ *
+ * <p>A peer normally opens a stream with a chunked {@code POST}, such as to {@code /raft/stream/msgappv2}. The request
+ * body carries its messages, and the response body carries the acknowledgements. There are two variants:
+ *
+ * <ul>
+ *   <li>Behind a proxy that buffers requests, the peer sends the same bytes in batches, one {@code POST} each.
+ *   <li>In etcd's dialect, the peer sends a {@code GET}, and the response body carries this member's messages.
+ * </ul>
+ *
+ * <p>Requests are asynchronous, so an open stream occupies no thread.
+ */
 final class StreamServlet extends HttpServlet {
-
     private static final Logger LOG = LoggerFactory.getLogger(StreamServlet.class);
-    /** WIRE: as in etcd, the last path segment is the sender's ID, and the prefix identifies the stream type. */
-    private static final Pattern PULL_PATH =
-            Pattern.compile("(" + Protocol.PULL_MSGAPP_PATH + "|" + Protocol.PULL_MESSAGE_PATH + ")/([^/]*)");
 
     private final transient PeerEnvironment environment;
-    private final transient ClusterGuard guard;
+    private final transient Admission admission;
+    private final transient Rejections rejections;
+    private final transient CertificateGuard certificates;
 
-    /** The requested stream and the sender's ID, which comes from the path or a header depending on the dialect. */
-    private record StreamSpec(
-            StreamType type, Direction direction, @Nullable String from) {
-        Dialect dialect() {
-            return direction == Direction.INBOUND ? Dialect.PUSH : Dialect.ETCD;
-        }
-    }
-
-    StreamServlet(PeerEnvironment environment, ClusterGuard guard) {
+    StreamServlet(
+            PeerEnvironment environment, Admission admission, Rejections rejections, CertificateGuard certificates) {
         this.environment = environment;
-        this.guard = guard;
+        this.admission = admission;
+        this.rejections = rejections;
+        this.certificates = certificates;
     }
 
     @Override
-    protected void service(HttpServletRequest request, HttpServletResponse response) throws IOException {
-        TransportConfig config = environment.config();
-        response.setHeader(
-                Protocol.SERVER_VERSION, environment.announcedVersion().toString());
-        response.setHeader(Protocol.CLUSTER_ID, config.clusterId().toString());
-        response.setHeader(Protocol.ACCEL_BUFFERING, "no");
+    protected void service(HttpServletRequest request, HttpServletResponse response) {
+        setCommonHeaders(response);
         try {
-            Recipient recipient = guard.bind(request, response);
-            String path = request.getRequestURI();
-            if (!request.getMethod().equals("GET")) {
-                String allowed = PULL_PATH.matcher(path).matches() ? "GET" : "POST";
-                ClusterGuard.checkMethod(request, response, List.of(allowed));
-            }
-            ServerVersion version = guard.checkCluster(request);
-            StreamSpec spec = request.getMethod().equals("POST") ? push(path, request) : pull(path);
-            Peer peer = guard.streamSender(spec.from, spec.dialect(), request);
-            guard.checkConnectionLimit(peer, request);
-            ClusterGuard.checkDialect(peer, spec.dialect());
-            ClusterGuard.checkNotEncoded(request);
-            if (spec.direction == Direction.INBOUND) {
-                ClusterGuard.checkReceiving(recipient);
-                ClusterGuard.checkIncarnation(recipient, request);
-            }
-            BatchPost.Headers batch = path.startsWith(Protocol.BATCH_PATH) ? BatchPost.Headers.of(request) : null;
-            if (batch != null && dispatchBatch(peer, spec.type, batch, request, response)) {
-                return;
-            }
-            guard.checkNotRepeated(request);
-            guard.checkNotDuplicate(peer, spec.type, request);
-            Extensions extensions =
-                    ServletStreamRequest.extensions(config, ServletContextRequest.getServletContextRequest(request));
-            guard.checkChecksums(peer, extensions.hasChecksums());
-            peer.events().emit(new InternalEvent.VersionAnnounced(version));
-            String batchesId = batch == null ? null : batch.id();
-            ServletStreamRequest stream = new ServletStreamRequest(
-                    environment, guard, recipient, peer, spec.type, spec.direction, batchesId, request);
-            if (spec.direction == Direction.INBOUND
-                    && extensions.isStandby()
-                    && peer.streams().isReceiving(spec.type)) {
-                // The stream continues one that the hooks have already accepted.
-                stream.accept();
-            } else {
-                offerToHooks(peer, spec, stream);
+            AdmittedStream admitted = admission.admitStream(request, response);
+            if (admitted instanceof NewStream stream) {
+                Extensions extensions = negotiate(stream, request);
+                attach(stream, extensions, request);
+            } else if (admitted instanceof NextBatch batch) {
+                receive(batch, request, response);
             }
         } catch (RejectedException e) {
-            new RejectedBody(environment, guard).rejectStream(request, e);
+            rejections.rejectStream(request, e);
         }
     }
 
-    /** Passes a batch to its stream. Returns false if the batch opens a new stream. */
-    private boolean dispatchBatch(
-            Peer peer,
-            StreamType type,
-            BatchPost.Headers batch,
-            HttpServletRequest request,
-            HttpServletResponse response)
-            throws RejectedException {
-        Optional<BatchReceiver> stream = peer.streams().batches(type, batch.id());
-        if (stream.isPresent()) {
-            if (batch.position() == Batch.Position.FIRST) {
-                ServletStreamRequest.announce(peer, stream.get().extensions(), response);
-            }
-            BatchPost.read(
-                    environment,
-                    guard,
-                    request,
-                    batch,
-                    stream.get(),
-                    peer.posts().quota().open());
-        } else if (batch.position() != Batch.Position.FIRST) {
-            throw new RejectedException(RejectionReason.UNKNOWN_STREAM, "unknown or replaced stream " + batch.id());
-        }
-        return stream.isPresent();
+    /** WIRE: a rejection also needs these headers, because the sender trusts it only if it comes from its cluster. */
+    private void setCommonHeaders(HttpServletResponse response) {
+        response.setHeader(
+                Protocol.SERVER_VERSION, environment.announcedVersion().toString());
+        response.setHeader(Protocol.CLUSTER_ID, environment.config().clusterId().toString());
+        response.setHeader(Protocol.ACCEL_BUFFERING, "no");
     }
 
-    private void offerToHooks(Peer peer, StreamSpec spec, ServletStreamRequest request) {
+    /** Selects from the extensions that the peer offers, and records its version. */
+    private Extensions negotiate(NewStream stream, HttpServletRequest request) throws RejectedException {
+        TransportConfig config = environment.config();
+        Extensions extensions = Negotiation.select(config, ServletContextRequest.getServletContextRequest(request));
+        Negotiation.checkChecksums(config, stream.peer(), extensions.hasChecksums());
+        stream.peer().events().emit(new InternalEvent.VersionAnnounced(stream.version()));
+        return extensions;
+    }
+
+    /** Attaches the stream to its lane when the application's hooks accept it, which by default is immediately. */
+    private void attach(NewStream stream, Extensions extensions, HttpServletRequest request) {
+        var pending = new ServletStreamRequest(environment, rejections, certificates, stream, request);
+        if (isRenewal(stream, extensions)) {
+            pending.accept();
+            return;
+        }
+        MemberId peer = stream.peer().id();
         try {
-            environment.hooks().requested(peer.id(), spec.type, spec.direction, request);
+            environment.hooks().requested(peer, stream.type(), stream.direction(), pending);
         } catch (RuntimeException | Error e) {
-            LOG.error("failed to open {} stream for peer {}", spec.type.label(), peer.id(), e);
-            request.reject(CustomResponse.abort(e));
+            LOG.error("failed to open {} stream for peer {}", stream.type().label(), peer, e);
+            pending.reject(CustomResponse.abort(e));
         }
     }
 
-    private static StreamSpec push(String path, HttpServletRequest request) throws RejectedException {
-        String from = request.getHeader(Protocol.SERVER_FROM);
-        for (StreamType type : StreamType.values()) {
-            if (path.equals(Protocol.pushPath(type)) || path.equals(Protocol.batchPath(type))) {
-                return new StreamSpec(type, Direction.INBOUND, from);
-            }
-        }
-        throw noSuchStream();
+    /** Returns whether the stream continues one that the hooks have already accepted. */
+    private static boolean isRenewal(NewStream stream, Extensions extensions) {
+        return stream.direction() == Direction.INBOUND
+                && extensions.isStandby()
+                && stream.peer().streams().isReceiving(stream.type());
     }
 
-    private static StreamSpec pull(String path) throws RejectedException {
-        Matcher matcher = PULL_PATH.matcher(path);
-        if (!matcher.matches()) {
-            throw noSuchStream();
+    /** Passes a batch to its stream. */
+    private void receive(NextBatch batch, HttpServletRequest request, HttpServletResponse response) {
+        if (batch.headers().position() == Batch.Position.FIRST) {
+            // The first batch was repeated, so the sender may have missed the result of the negotiation.
+            Negotiation.announce(batch.peer(), batch.stream().extensions(), response);
         }
-        StreamType type = matcher.group(1).equals(Protocol.PULL_MSGAPP_PATH) ? StreamType.MSGAPP : StreamType.MESSAGE;
-        return new StreamSpec(type, Direction.OUTBOUND, matcher.group(2));
-    }
-
-    private static RejectedException noSuchStream() {
-        return new RejectedException(RejectionReason.INVALID_PATH, "unknown stream path");
+        Quota.Charge charge = batch.peer().posts().quota().open();
+        BatchPost.read(environment, rejections, request, batch.headers(), batch.stream(), charge);
     }
 }

@@ -4,7 +4,6 @@ import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.common.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
@@ -24,8 +23,6 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.nio.ByteBuffer;
 import java.util.EnumSet;
-import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -48,12 +45,14 @@ final class UploadServlet extends HttpServlet {
     private static final int PART_MEMORY_BYTES = 128 << 10;
 
     private final transient PeerEnvironment environment;
-    private final transient ClusterGuard guard;
+    private final transient Admission admission;
+    private final transient Rejections rejections;
     private final transient Optional<Uploads> configured;
 
-    UploadServlet(PeerEnvironment environment, ClusterGuard guard, Optional<Uploads> uploads) {
+    UploadServlet(PeerEnvironment environment, Admission admission, Rejections rejections, Optional<Uploads> uploads) {
         this.environment = environment;
-        this.guard = guard;
+        this.admission = admission;
+        this.rejections = rejections;
         this.configured = uploads;
     }
 
@@ -61,34 +60,24 @@ final class UploadServlet extends HttpServlet {
     protected void service(HttpServletRequest request, HttpServletResponse response) {
         response.setHeader(Protocol.CLUSTER_ID, environment.config().clusterId().toString());
         try {
-            Recipient recipient = guard.bind(request, response);
-            guard.checkNotRepeated(request);
-            Uploads uploads = configured.orElseThrow(
-                    () -> new RejectedException(RejectionReason.NOT_FOUND, "no snapshot receiver is configured"));
-            String id = Objects.requireNonNullElse(request.getPathInfo(), "/").substring(1);
-            ClusterGuard.checkMethod(request, response, id.isEmpty() ? List.of("POST") : List.of("PATCH", "DELETE"));
-            guard.checkCluster(request);
-            Peer sender = guard.uploadSender(request);
-            guard.checkConnectionLimit(sender, request);
-            if (id.isEmpty()) {
-                ClusterGuard.checkReceiving(recipient);
-            }
-            ClusterGuard.checkNotEncoded(request);
-            if (!id.isEmpty() && !uploads.knows(sender, id)) {
-                throw rejectionOf(Uploads.unknown());
-            }
-            handle(uploads, sender, id, request);
+            AdmittedUpload upload = admission.admitUpload(request, response, configured.isPresent());
+            handle(configured.orElseThrow(), upload, request);
         } catch (RejectedException e) {
-            new RejectedBody(environment, guard).rejectPost(request, e);
+            rejections.rejectPost(request, e);
         }
     }
 
-    private void handle(Uploads uploads, Peer sender, String id, HttpServletRequest request) throws RejectedException {
+    private void handle(Uploads uploads, AdmittedUpload upload, HttpServletRequest request) throws RejectedException {
+        Peer sender = upload.sender();
+        String id = upload.id();
+        if (!id.isEmpty() && !uploads.knows(sender, id)) {
+            throw rejectionOf(Uploads.unknown());
+        }
         UploadHeaders headers = new UploadHeaders(request::getHeader);
         UploadRequest parsed;
         try {
             if (request.getMethod().equals("PATCH") && !headers.isComplete()) {
-                new PartReader(uploads, sender, id, headers.offset(), request).reader.start();
+                new PartReader(uploads, upload, headers.offset(), request).reader.start();
                 return;
             }
             parsed = switch (request.getMethod()) {
@@ -102,12 +91,12 @@ final class UploadServlet extends HttpServlet {
         BodyBuffer.checkLength(request.getContentLengthLong(), 0);
         AsyncContext exchange = Exchanges.open(request);
         // Wait for the end of the empty body, which a proxy may forward chunked. It reserves no memory.
-        new BodyBuffer(environment, 0, 0, guard.uploadCharge(sender))
+        new BodyBuffer(environment, 0, 0, upload.quota().open())
                 .read(
                         request,
                         environment.executor(),
                         () -> uploads.handle(sender, parsed, result -> respond(exchange, result)),
-                        cause -> guard.rejectOrAbort(exchange, cause));
+                        cause -> rejections.rejectOrAbort(exchange, cause));
     }
 
     private static RejectedException rejectionOf(Rejected rejected) {
@@ -119,7 +108,7 @@ final class UploadServlet extends HttpServlet {
     private void respond(AsyncContext exchange, UploadResponse result) {
         try {
             if (result instanceof Rejected rejected) {
-                guard.reject(exchange, rejectionOf(rejected));
+                rejections.reject(exchange, rejectionOf(rejected));
                 return;
             }
             HttpServletResponse response = (HttpServletResponse) exchange.getResponse();
@@ -159,13 +148,13 @@ final class UploadServlet extends HttpServlet {
         /** The upload's response to the last bytes. */
         private volatile UploadResponse result = Status.DONE;
 
-        PartReader(Uploads uploads, Peer sender, String id, long offset, HttpServletRequest request) {
+        PartReader(Uploads uploads, AdmittedUpload upload, long offset, HttpServletRequest request) {
             this.uploads = uploads;
-            this.sender = sender;
-            this.id = id;
+            this.sender = upload.sender();
+            this.id = upload.id();
             this.offset = offset;
             exchange = Exchanges.open(request);
-            charge = guard.uploadCharge(sender);
+            charge = upload.quota().open();
             reader = new ContentReader(Exchanges.body(request), environment.executor(), this);
         }
 
@@ -199,7 +188,7 @@ final class UploadServlet extends HttpServlet {
         public void failed(Throwable cause) {
             charge.close();
             if (cause instanceof RejectedException rejection) {
-                new RejectedBody(environment, guard).rejectPost((HttpServletRequest) exchange.getRequest(), rejection);
+                rejections.rejectPost((HttpServletRequest) exchange.getRequest(), rejection);
             } else {
                 // End the part to free its buffers. The connection is lost, so there is nobody to respond to.
                 pass(ByteBuffer.allocate(0), true, response -> {});

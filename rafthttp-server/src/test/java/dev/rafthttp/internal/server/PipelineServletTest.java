@@ -200,7 +200,7 @@ class PipelineServletTest {
 
     @Test
     void shouldWarnWhenRaftFailsButNotWhenItShutsDown() throws Exception {
-        try (LogLines log = LogLines.of(ClusterGuard.class)) {
+        try (LogLines log = LogLines.of(Rejections.class)) {
             member.raft = message -> {
                 throw new RejectedExecutionException("closed");
             };
@@ -501,7 +501,8 @@ class PipelineServletTest {
             await().until(() -> member.received.usedBytes() > 0);
             assertThat(member.find(ReceivingMember.PEER)
                             .orElseThrow()
-                            .posts().quota()
+                            .posts()
+                            .quota()
                             .usedBytes())
                     .isZero();
         }

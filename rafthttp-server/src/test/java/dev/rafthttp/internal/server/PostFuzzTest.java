@@ -74,8 +74,12 @@ public class PostFuzzTest {
             Dialect.PUSH,
             false,
             (base, message, outcome) -> outcome.failed(new IOException("outbound posts are not supported")));
-    private static final ClusterGuard GUARD =
-            new ClusterGuard(ENVIRONMENT, registry(), ClientTrust.of(ENVIRONMENT.config(), Optional.empty()));
+    private static final CertificateGuard CERTIFICATES = new CertificateGuard(
+            ENVIRONMENT.config(), registry(), ClientTrust.of(ENVIRONMENT.config(), Optional.empty()));
+    private static final ClusterGuard CLUSTER = new ClusterGuard(ENVIRONMENT, registry(), CERTIFICATES);
+    private static final Senders SENDERS = new Senders(ENVIRONMENT, registry(), CERTIFICATES);
+    private static final Admission ADMISSION = new Admission(ENVIRONMENT, registry(), CERTIFICATES);
+    private static final Rejections REJECTIONS = new Rejections(ENVIRONMENT, registry());
     private static final ServletChannel CHANNEL = channel();
 
     /** Jazzer entry point. */
@@ -115,9 +119,9 @@ public class PostFuzzTest {
             checkHeadersOfStream();
             HttpServletRequest request = Stubs.of(HttpServletRequest.class, this::stubRequest);
             try {
-                GUARD.checkCluster(request);
-                Optional<Peer> sender = GUARD.postSender(request);
-                ClusterGuard.checkNotEncoded(request);
+                CLUSTER.check(request);
+                Optional<Peer> sender = SENDERS.ofPost(request);
+                Admission.checkNotEncoded(request);
                 post(sender);
             } catch (RejectedException rejection) {
                 assertThat(rejection.body()).doesNotContain("\n");
@@ -138,7 +142,7 @@ public class PostFuzzTest {
         private void checkHeadersOfStream() {
             HttpServletRequest request = Stubs.of(HttpServletRequest.class, this::stubRequest);
             try {
-                assertThat(GUARD.streamSender(headers.get("X-Server-From"), Dialect.PUSH, request))
+                assertThat(SENDERS.ofStream(headers.get("X-Server-From"), Dialect.PUSH, request))
                         .isSameAs(KNOWN);
             } catch (RejectedException rejection) {
                 assertThat(rejection.body()).doesNotContain("\n");
@@ -148,11 +152,10 @@ public class PostFuzzTest {
         private void post(Optional<Peer> sender) {
             MessagePost post = new MessagePost(
                     ENVIRONMENT,
-                    GUARD,
-                    ENVIRONMENT.node().recipient(),
-                    sender,
+                    ADMISSION,
+                    REJECTIONS,
+                    new AdmittedPost(ENVIRONMENT.node().recipient(), sender, BUDGET),
                     Stubs.of(AsyncContext.class, this::stubExchange),
-                    BUDGET.open(),
                     body.length);
             try {
                 for (byte[] piece : RandomChunks.of(body)) {

@@ -30,7 +30,7 @@ class ReplacedNodeTest {
     private static final Message PROPOSAL = Frames.message(MessageType.MsgProp, 1);
 
     private final RecordingCallback raft = new RecordingCallback();
-    private final LogLines log = LogLines.of(ClusterGuard.class);
+    private final LogLines log = LogLines.of(Rejections.class);
     private volatile Runnable whileStoring = () -> {};
 
     @TempDir

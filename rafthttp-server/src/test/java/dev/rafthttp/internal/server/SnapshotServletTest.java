@@ -103,7 +103,7 @@ class SnapshotServletTest {
 
     @Test
     void shouldWarnWhenRaftFailsButNotWhenItShutsDown() throws Exception {
-        try (LogLines log = LogLines.of(ClusterGuard.class)) {
+        try (LogLines log = LogLines.of(Rejections.class)) {
             member.raft = message -> {
                 throw new RejectedExecutionException("closed");
             };
