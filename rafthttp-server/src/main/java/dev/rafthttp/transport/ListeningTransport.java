@@ -1,32 +1,44 @@
 package dev.rafthttp.transport;
 
 import dev.rafthttp.AccessLimits;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.TransportStatus;
+import dev.rafthttp.internal.client.PeerControl;
 import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.jetty.TransportRuntime;
-import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.server.RaftHttpServer;
 import dev.rafthttp.internal.server.RaftServlets;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.internal.util.Interrupts;
+import dev.rafthttp.raftpb.Message;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Combines a {@link PeerManager} with a server. Both share one {@link TransportRuntime}. */
-final class ListeningTransport extends PeerManager implements JettyRaftTransport, TransportInternals {
+/**
+ * A transport that consists of a {@link PeerManager}, which sends, and a {@link RaftHttpServer}, which receives. This
+ * class starts and closes them in order, together with the {@link TransportRuntime} that they share. Thread-safe.
+ */
+final class ListeningTransport implements JettyRaftTransport, TransportInternals {
     private static final Logger LOG = LoggerFactory.getLogger(JettyRaftTransport.class);
 
     private final TransportRuntime runtime;
+    private final PeerManager manager;
     private final Optional<Uploads> uploads;
     private final RaftServlets servlets;
     private final RaftHttpServer server;
@@ -36,19 +48,48 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
             HttpConnections connections,
             List<InetSocketAddress> addresses,
             Optional<StagingDirectory> snapshots) {
-        super(runtime);
         this.runtime = runtime;
+        manager = new PeerManager(runtime);
         uploads = snapshots.map(directory -> new Uploads(runtime.environment(), directory));
-        servlets = new RaftServlets(runtime.environment(), peers(), uploads, runtime.tls());
+        servlets = new RaftServlets(runtime.environment(), manager.registry(), uploads, runtime.tls());
         server = new RaftHttpServer(runtime, connections, servlets, addresses);
     }
 
     /**
-     * Returns whether the limits require the transport's own server. The servlets can enforce only the minimum body
-     * rate.
+     * Binds all addresses before dialing any peer. If this member is accidentally started twice, the second process
+     * then fails before it can replace the streams of the first.
      */
-    static boolean needsOwnServer(AccessLimits access) {
-        return !access.equals(AccessLimits.DEFAULT.withBodyBytesPerSecond(access.bodyBytesPerSecond()));
+    @Override
+    public void start() {
+        runtime.start();
+        try {
+            server.bind();
+            manager.listeningOn(server.boundUrls());
+            Interrupts.deferDuring(() -> uploads.ifPresent(Uploads::start));
+            manager.start();
+            Interrupts.deferDuring(server::start);
+            runtime.checkExecutor();
+        } catch (Throwable e) {
+            close();
+            throw e;
+        }
+    }
+
+    @Override
+    public void close() {
+        // Shut down only once. The shutdown invokes user callbacks, which may call this method again.
+        if (manager.beginClose()) {
+            runtime.runShutdown(this::shutDown);
+        }
+    }
+
+    private void shutDown() {
+        // Finish the streams first, because in etcd's dialect they are responses of the server.
+        manager.finishStreams();
+        server.close(runtime.closing());
+        manager.stop();
+        uploads.ifPresent(Uploads::close);
+        runtime.close();
     }
 
     @Override
@@ -65,14 +106,92 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
         servlets.addTo(context);
     }
 
-    @Override
-    public TransportRuntime runtime() {
-        return runtime;
+    /**
+     * Returns whether the limits require the transport's own server. The servlets can enforce only the minimum body
+     * rate.
+     */
+    static boolean needsOwnServer(AccessLimits access) {
+        return !access.equals(AccessLimits.DEFAULT.withBodyBytesPerSecond(access.bodyBytesPerSecond()));
     }
 
     @Override
-    public RaftServlets servlets() {
-        return servlets;
+    public void send(Envelope envelope) {
+        manager.send(envelope);
+    }
+
+    @Override
+    public void send(Message message) {
+        manager.send(message);
+    }
+
+    @Override
+    public void send(List<Message> messages) {
+        manager.send(messages);
+    }
+
+    @Override
+    public void sendAll(List<Envelope> envelopes) {
+        manager.sendAll(envelopes);
+    }
+
+    @Override
+    public CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {
+        return manager.sendSnapshot(snapshot, data);
+    }
+
+    @Override
+    public void setSnapshotRate(long bytesPerSecond) {
+        manager.setSnapshotRate(bytesPerSecond);
+    }
+
+    @Override
+    public long snapshotRate() {
+        return manager.snapshotRate();
+    }
+
+    @Override
+    public void setPeers(Map<MemberId, List<URI>> members) {
+        manager.setPeers(members);
+    }
+
+    @Override
+    public void addPeer(MemberId id, List<URI> urls) {
+        manager.addPeer(id, urls);
+    }
+
+    @Override
+    public void addPeer(MemberId id, List<URI> urls, Dialect dialect) {
+        manager.addPeer(id, urls, dialect);
+    }
+
+    @Override
+    public void addRemote(MemberId id, List<URI> urls) {
+        manager.addRemote(id, urls);
+    }
+
+    @Override
+    public void updatePeer(MemberId id, List<URI> urls) {
+        manager.updatePeer(id, urls);
+    }
+
+    @Override
+    public void removePeer(MemberId id) {
+        manager.removePeer(id);
+    }
+
+    @Override
+    public Optional<Instant> activeSince(MemberId id) {
+        return manager.activeSince(id);
+    }
+
+    @Override
+    public int activePeers() {
+        return manager.activePeers();
+    }
+
+    @Override
+    public TransportStatus status() {
+        return manager.status();
     }
 
     @Override
@@ -92,46 +211,28 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
 
     @Override
     public Map<String, Executor> threads() {
-        Map<String, Executor> threads = super.threads();
+        Map<String, Executor> threads = manager.threads();
         threads.putAll(server.selectors());
         return threads;
     }
 
-    /**
-     * Binds all addresses before dialing any peer. If this member is accidentally started twice, the second process
-     * then fails before it can replace the streams of the first.
-     */
     @Override
-    public void start() {
-        runtime.start();
-        try {
-            server.bind();
-            if (peers().advertisedUrls().isEmpty()) {
-                peers().advertise(PeerUrls.withoutWildcards(server.boundUrls()));
-            }
-            if (!server.boundUrls().isEmpty()) {
-                checkListener(server.boundUrls(), peers().advertisedUrls());
-            }
-            Interrupts.deferDuring(() -> uploads.ifPresent(Uploads::start));
-            super.start();
-            Interrupts.deferDuring(server::start);
-            runtime.checkExecutor();
-        } catch (Throwable e) {
-            close();
-            throw e;
-        }
+    public PeerControl peers() {
+        return manager;
     }
 
     @Override
-    protected void shutDown() {
-        server.close(runtime.closing());
-        super.shutDown();
-        uploads.ifPresent(Uploads::close);
-        runtime.close();
+    public TransportRuntime runtime() {
+        return runtime;
+    }
+
+    @Override
+    public RaftServlets servlets() {
+        return servlets;
     }
 
     @Override
     public String toString() {
-        return "transport at " + urls() + ", " + super.toString();
+        return "transport at " + urls() + ", " + manager;
     }
 }

@@ -57,11 +57,11 @@ class ImmediateDialTest {
 
     /** Lets a's first dials fail, and then attaches a node to b. */
     private void dialBeforeNodeAttaches() {
-        TransportInternals.of(b.transport()).replaceNode(null);
+        TransportInternals.of(b.transport()).peers().replaceNode(null);
         a.addPeer(b, b.url());
         await().until(() -> lane(a, b, Lane.MSGAPP).lastFailure().isPresent()
                 && lane(a, b, Lane.MESSAGE).lastFailure().isPresent());
-        TransportInternals.of(b.transport()).replaceNode(new RecordingCallback());
+        TransportInternals.of(b.transport()).peers().replaceNode(new RecordingCallback());
     }
 
     @Test

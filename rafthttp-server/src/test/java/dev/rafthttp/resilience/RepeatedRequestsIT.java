@@ -181,8 +181,8 @@ class RepeatedRequestsIT {
         };
         sender.send(TestMember.message(MessageType.MsgProp, 1, 2, 1));
         await().until(() -> lane(Lane.PIPELINE).inDoubt() == 2);
-        TransportInternals.of(receiver).replaceNode(null);
-        TransportInternals.of(receiver).replaceNode(raft);
+        TransportInternals.of(receiver).peers().replaceNode(null);
+        TransportInternals.of(receiver).peers().replaceNode(raft);
 
         replayAll();
 

@@ -397,7 +397,7 @@ class SnapshotUploadIT {
     }
 
     private CompletionStage<Boolean> sendInline() {
-        return TransportInternals.of(leader)
+        return TransportInternals.of(leader).peers()
                 .sendSnapshot(Envelope.of(message(0)), SnapshotSource.of(file), true, () -> {});
     }
 

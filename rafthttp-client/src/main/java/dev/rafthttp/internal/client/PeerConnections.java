@@ -110,7 +110,7 @@ final class PeerConnections {
         return snapshots;
     }
 
-    /** Posts a message directly, bypassing the peer's pipeline; see {@code TransportInternals.post}. */
+    /** Posts a message directly, bypassing the peer's pipeline; see {@code PeerControl.post}. */
     CompletionStage<Void> post(Message message, Runnable writing) {
         CompletableFuture<Void> result = new CompletableFuture<>();
         poster.post(peer.urls().pick(), message, new Poster.Outcome() {

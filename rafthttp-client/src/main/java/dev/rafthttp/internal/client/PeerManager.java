@@ -19,7 +19,9 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.jetty.Selectors;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
 import dev.rafthttp.internal.snapshot.SnapshotSender;
@@ -46,10 +48,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outbound half of a transport, which routes each call to the target peer. The listening transport extends this
- * class, and exposes its additional methods as {@code TransportInternals}, which documents them. Thread-safe.
+ * The outbound half of a transport. It owns the HTTP client and the {@linkplain PeerTable table of peers}, and passes
+ * each message to the {@link Peer} that it addresses, whose writers send it. Corresponds to etcd's {@code Transport}
+ * without its handlers.
+ *
+ * <p>The methods for sending, membership and status follow the contracts of their namesakes in {@link RaftTransport}.
+ * The manager is closed in three steps, so that the transport can close its server before the last one: {@link
+ * #beginClose}, {@link #finishStreams} and {@link #stop}.
+ *
+ * <p>Thread-safe. Looking up a peer takes no lock.
  */
-public class PeerManager implements RaftTransport {
+public final class PeerManager implements PeerControl {
     private final TransportRuntime runtime;
     private final PeerEnvironment environment;
     private final TransportConfig config;
@@ -71,22 +80,26 @@ public class PeerManager implements RaftTransport {
         runtime.tls().ifPresent(files -> files.watch(now -> peers.renewStreams(files.files())));
     }
 
-    protected final PeerTable peers() {
+    /** Returns the view of the peers that the server needs to admit their requests. */
+    public PeerRegistry registry() {
         return peers;
     }
 
-    /** Logs a warning at the next dial of a remote peer if such a peer cannot reach the listen URLs. */
-    public final void checkListener(List<URI> listen, List<URI> advertised) {
-        http.jetty().onDial(new LoopbackCheck(config.memberId(), listen, advertised, runtime.threads()));
+    /** Records the URLs that the server has bound, and advertises them unless others are configured. */
+    public void listeningOn(List<URI> bound) {
+        if (peers.advertisedUrls().isEmpty()) {
+            peers.advertise(PeerUrls.withoutWildcards(bound));
+        }
+        if (!bound.isEmpty()) {
+            checkListener(bound, peers.advertisedUrls());
+        }
     }
 
     /** Starts dialing. If this method fails, the caller must close the manager. */
-    @Override
     public void start() {
         Interrupts.deferDuring(peers::start);
     }
 
-    @Override
     public void send(Envelope envelope) {
         PeerConnections to = peers.get(envelope.peer());
         if (to == null) {
@@ -96,12 +109,10 @@ public class PeerManager implements RaftTransport {
         }
     }
 
-    @Override
     public void send(Message message) {
         send(address(message));
     }
 
-    @Override
     public void send(List<Message> messages) {
         sendAll(messages.stream().map(this::address).toList());
     }
@@ -116,6 +127,7 @@ public class PeerManager implements RaftTransport {
                 : Envelope.of(message);
     }
 
+    @Override
     public boolean enqueue(Envelope envelope) {
         PeerConnections to = peers.get(envelope.peer());
         if (to == null) {
@@ -125,6 +137,7 @@ public class PeerManager implements RaftTransport {
         return to.peerFor(envelope).enqueue(envelope);
     }
 
+    @Override
     public void flush(Envelope envelope) {
         PeerConnections to = peers.get(envelope.peer());
         if (to != null) {
@@ -132,7 +145,6 @@ public class PeerManager implements RaftTransport {
         }
     }
 
-    @Override
     public void sendAll(List<Envelope> envelopes) {
         try {
             envelopes.forEach(this::enqueue);
@@ -142,6 +154,7 @@ public class PeerManager implements RaftTransport {
         }
     }
 
+    @Override
     public CompletionStage<Void> sendWithBackpressure(Envelope envelope) {
         PeerConnections to = peers.get(envelope.peer());
         if (to != null) {
@@ -151,15 +164,11 @@ public class PeerManager implements RaftTransport {
         return RaftCallback.ACCEPTED;
     }
 
-    @Override
     public CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {
         return sendSnapshot(snapshot, data, false, () -> {}).thenAccept(sent -> {});
     }
 
-    public Optional<PeerUnreachableException> outage(MemberId id) {
-        return peers.find(id).flatMap(peer -> peer.health().outage());
-    }
-
+    @Override
     public CompletionStage<Boolean> sendSnapshot(
             Envelope snapshot, SnapshotSource data, boolean inline, Runnable onWaiting) {
         Message message = snapshot.message();
@@ -176,12 +185,10 @@ public class PeerManager implements RaftTransport {
                 data, new PeerUnreachableException("member " + snapshot.peer() + " is not a peer"));
     }
 
-    @Override
     public void setSnapshotRate(long bytesPerSecond) {
         snapshotRateLimiter.setRate(bytesPerSecond);
     }
 
-    @Override
     public long snapshotRate() {
         return snapshotRateLimiter.rate();
     }
@@ -206,53 +213,45 @@ public class PeerManager implements RaftTransport {
                         : "unknown peer " + to);
     }
 
-    @Override
     public void setPeers(Map<MemberId, List<URI>> members) {
         setPeers(members, id -> peers.find(id).map(Peer::dialect).orElse(config.peerDialect()));
     }
 
+    @Override
     public void setPeers(Map<MemberId, List<URI>> members, Function<MemberId, Dialect> dialects) {
         peers.set(members, dialects);
     }
 
-    @Override
     public void addPeer(MemberId id, List<URI> urls) {
         addPeer(id, urls, config.peerDialect());
     }
 
-    @Override
     public void addPeer(MemberId id, List<URI> urls, Dialect dialect) {
         peers.add(id, urls, dialect, false);
     }
 
-    @Override
     public void addRemote(MemberId id, List<URI> urls) {
         peers.add(id, urls, config.peerDialect(), true);
     }
 
-    @Override
     public void updatePeer(MemberId id, List<URI> urls) {
         peers.update(id, urls);
     }
 
-    @Override
     public void removePeer(MemberId id) {
         peers.remove(id);
     }
 
-    @Override
     public Optional<Instant> activeSince(MemberId id) {
         return peers.find(id).flatMap(Peer::activeSince);
     }
 
-    @Override
     public int activePeers() {
         return (int) peers.all().stream()
                 .filter(peer -> peer.activeSince().isPresent())
                 .count();
     }
 
-    @Override
     public TransportStatus status() {
         List<PeerStatus> statuses = peers.all().stream().map(Peer::status).toList();
         MemoryBudget budget = config.memory();
@@ -267,10 +266,7 @@ public class PeerManager implements RaftTransport {
                 runtime.tls().map(TlsReloader::status).orElse(TlsStatus.NONE));
     }
 
-    /**
-     * Returns executors for the scheduler, thread pool, writer and client selector threads, keyed by description. See
-     * {@code JettyRaftTransport.threads}.
-     */
+    /** Returns executors for the scheduler, thread pool, writer and client selector threads, keyed by description. */
     public Map<String, Executor> threads() {
         Map<String, Executor> threads = new LinkedHashMap<>();
         threads.put("scheduler", task -> environment.scheduler().schedule(task, 0));
@@ -280,19 +276,23 @@ public class PeerManager implements RaftTransport {
         return threads;
     }
 
+    @Override
     public void replaceNode(@Nullable RaftCallback next) {
         peers.replaceNode(next);
     }
 
+    @Override
     public BooleanSupplier watchQueue(Envelope envelope) {
         PeerConnections to = peers.get(envelope.peer());
         return to == null ? () -> false : to.peerFor(envelope).watchQueue(envelope);
     }
 
+    @Override
     public boolean isRemote(MemberId member) {
         return peers.find(member).filter(Peer::isRemote).isPresent();
     }
 
+    @Override
     public void reportBacklogFull(Envelope received) {
         PeerConnections from = peers.get(received.peer());
         if (from != null) {
@@ -300,6 +300,7 @@ public class PeerManager implements RaftTransport {
         }
     }
 
+    @Override
     public CompletionStage<Void> post(Envelope envelope, Runnable writing) {
         PeerConnections connections = peers.get(envelope.peer());
         return connections == null
@@ -308,6 +309,7 @@ public class PeerManager implements RaftTransport {
                 : connections.post(envelope.message(), writing);
     }
 
+    @Override
     public boolean dial(MemberId id, StreamType type) {
         PeerConnections connections = peers.get(id);
         if (connections == null || connections.peer().isRemote() || !peers.isRunning()) {
@@ -317,6 +319,7 @@ public class PeerManager implements RaftTransport {
         return true;
     }
 
+    @Override
     public void closeStream(MemberId id, StreamType type, Direction direction, Throwable cause) {
         PeerConnections connections = peers.get(id);
         if (connections == null) {
@@ -331,18 +334,27 @@ public class PeerManager implements RaftTransport {
     }
 
     @Override
-    public final void close() {
-        // Shut down only once. The shutdown invokes user callbacks, which may call this method again.
-        if (closing.compareAndSet(false, true)) {
-            runtime.runShutdown(() -> {
-                peers.finishStreams();
-                shutDown();
-            });
-        }
+    public void checkListener(List<URI> listen, List<URI> advertised) {
+        http.jetty().onDial(new LoopbackCheck(config.memberId(), listen, advertised, runtime.threads()));
     }
 
-    /** Releases all resources. Called once, on a thread that may wait for the transport's threads. */
-    protected void shutDown() {
+    @Override
+    public Optional<PeerUnreachableException> outage(MemberId id) {
+        return peers.find(id).flatMap(peer -> peer.health().outage());
+    }
+
+    /** Records that the transport is closing. Returns false if it already was. Never blocks. */
+    public boolean beginClose() {
+        return closing.compareAndSet(false, true);
+    }
+
+    /** Ends the outbound streams gracefully, and waits briefly for the peers to confirm that. */
+    public void finishStreams() {
+        peers.finishStreams();
+    }
+
+    /** Closes the peers and the HTTP client. Call once, on a thread that may wait for the transport's threads. */
+    public void stop() {
         CloseDeadline deadline = runtime.closing();
         peers.close();
         deadline.stop(

@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe. The table's lock guards membership changes; lookups take no lock. Peers are started and closed
  * outside the lock, because they call user code.
  */
-public final class PeerTable implements PeerRegistry {
+final class PeerTable implements PeerRegistry {
     private static final Logger LOG = LoggerFactory.getLogger(PeerTable.class);
 
     /**
@@ -124,8 +124,8 @@ public final class PeerTable implements PeerRegistry {
     }
 
     /**
-     * Turns a running remote into a peer, and returns it. Returns null if there is none with these URLs and this dialect,
-     * because streams that were verified against other URLs must not be kept.
+     * Turns a running remote into a peer, and returns it. Returns null if there is none with these URLs and this
+     * dialect, because streams that were verified against other URLs must not be kept.
      */
     private synchronized @Nullable PeerConnections promote(MemberId id, List<URI> urls, Dialect dialect) {
         PeerConnections existing = peers.get(id);
@@ -312,7 +312,7 @@ public final class PeerTable implements PeerRegistry {
         return advertisedUrls;
     }
 
-    public void advertise(List<URI> urls) {
+    void advertise(List<URI> urls) {
         advertisedUrls = List.copyOf(urls);
         headers.advertise(urls);
     }

@@ -25,7 +25,7 @@ class CoupledBatchesTest {
     private final ScriptedPeer peer;
     private final TransportRuntime runtime =
             new TransportRuntime(Transports.config().build(), new RecordingCallback(), List.of(coupler), coupler);
-    private final PeerManager manager = new PeerManager(runtime);
+    private final SendingTransport manager = new SendingTransport(runtime);
 
     CoupledBatchesTest() throws IOException {
         peer = ScriptedPeer.listening()

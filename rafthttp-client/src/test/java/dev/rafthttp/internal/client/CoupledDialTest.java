@@ -37,7 +37,7 @@ class CoupledDialTest {
     private final ScriptedPeer peer;
     private final TransportRuntime runtime =
             new TransportRuntime(pullConfig().build(), raft, List.of(coupler), coupler);
-    private final PeerManager manager = new PeerManager(runtime);
+    private final SendingTransport manager = new SendingTransport(runtime);
 
     CoupledDialTest() throws IOException {
         peer = ScriptedPeer.listening().writeStreams(LOCAL.toString());

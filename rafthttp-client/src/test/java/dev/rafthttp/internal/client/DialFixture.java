@@ -21,7 +21,7 @@ abstract class DialFixture {
     final Reports reports = new Reports();
     final LogLines log;
     final ScriptedPeer peer;
-    PeerManager manager = new SendingTransport(config().build(), reports);
+    SendingTransport manager = new SendingTransport(config().build(), reports);
 
     DialFixture(Class<?> logging) throws IOException {
         this(logging.getName());

@@ -38,7 +38,7 @@ class HttpPosterIT {
 
     private final Reports reports = new Reports();
     private final ScriptedPeer peer;
-    private PeerManager manager = new SendingTransport(config().build(), reports);
+    private SendingTransport manager = new SendingTransport(config().build(), reports);
 
     HttpPosterIT() throws IOException {
         peer = ScriptedPeer.listening();

@@ -44,7 +44,7 @@ class KeyLimitIT {
             try (ScriptedPeer peer = ScriptedPeer.listening(
                                     TlsMaterial.load(tls).newContext().getServerSocketFactory())
                             .writeStreams(Transports.LOCAL.toString());
-                    PeerManager manager = Transports.started(
+                    SendingTransport manager = Transports.started(
                             Transports.pullConfig().tls(tls).peerUrls(List.of()), raft, peer.url())) {
                 ScriptedResponse first = peer.awaitResponse(Lane.MESSAGE);
 

@@ -22,7 +22,7 @@ class ManyPeersIT {
     private final TransportRuntime runtime =
             new TransportRuntime(config().build(), raft, List.of(), TransportHooks.NONE);
     private final QueuedThreadPool pool = (QueuedThreadPool) runtime.threads();
-    private final PeerManager manager = new PeerManager(runtime);
+    private final SendingTransport manager = new SendingTransport(runtime);
 
     @BeforeEach
     void start() {

@@ -22,7 +22,7 @@ class PeerManagerLockTest {
     private static final MemberId OTHER = MemberId.parse("c3");
 
     private final List<String> outcomes = new CopyOnWriteArrayList<>();
-    private final PeerManager manager = new SendingTransport(config().build(), new Reports(), id -> event -> {
+    private final SendingTransport manager = new SendingTransport(config().build(), new Reports(), id -> event -> {
         if (event instanceof PeerEvent.Dropped) {
             outcomes.add(addOnAnotherThread());
         }
@@ -47,11 +47,11 @@ class PeerManagerLockTest {
 
     private enum Change {
         REMOVE_ONE(manager -> manager.removePeer(REMOTE)),
-        CLOSE(PeerManager::close);
+        CLOSE(SendingTransport::close);
 
-        private final Consumer<PeerManager> change;
+        private final Consumer<SendingTransport> change;
 
-        Change(Consumer<PeerManager> change) {
+        Change(Consumer<SendingTransport> change) {
             this.change = change;
         }
     }

@@ -60,7 +60,7 @@ class PeerManagerTest {
         }
     };
     private final ScriptedPeer peer;
-    private PeerManager manager = new SendingTransport(config().build(), reports, metrics);
+    private SendingTransport manager = new SendingTransport(config().build(), reports, metrics);
 
     PeerManagerTest() throws IOException {
         peer = ScriptedPeer.listening();

@@ -44,7 +44,7 @@ class PullStreamEndIT {
     private final LogLines log = LogLines.named("dev.rafthttp.internal.health.PeerLog");
     private final LogLines outages = LogLines.named(DialFixture.OUTAGE_LOG);
     private final ScriptedPeer peer;
-    private PeerManager manager = new SendingTransport(pullConfig().build(), raft);
+    private SendingTransport manager = new SendingTransport(pullConfig().build(), raft);
 
     PullStreamEndIT() throws IOException {
         peer = ScriptedPeer.listening().writeStreams(LOCAL.toString());

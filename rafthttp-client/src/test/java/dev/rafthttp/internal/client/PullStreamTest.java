@@ -59,7 +59,7 @@ class PullStreamTest {
 
     private final RecordingCallback raft = new RecordingCallback();
     private final ScriptedPeer peer;
-    private PeerManager manager = new SendingTransport(pullConfig().build(), raft);
+    private SendingTransport manager = new SendingTransport(pullConfig().build(), raft);
 
     PullStreamTest() throws IOException {
         peer = ScriptedPeer.listening().writeStreams(LOCAL.toString());

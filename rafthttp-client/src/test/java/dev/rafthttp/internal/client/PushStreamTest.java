@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 class PushStreamTest {
     private final Reports reports = new Reports();
     private final ScriptedPeer peer;
-    private PeerManager manager = new SendingTransport(config().build(), reports);
+    private SendingTransport manager = new SendingTransport(config().build(), reports);
 
     PushStreamTest() throws IOException {
         peer = ScriptedPeer.accepting();

@@ -74,7 +74,7 @@ class SnapshotSenderIT {
     private final Queue<ChunkedBody> bodies = new ConcurrentLinkedQueue<>();
     private final CountDownLatch released = new CountDownLatch(1);
     private final ScriptedPeer peer;
-    private PeerManager manager = new SendingTransport(config().build(), reports);
+    private SendingTransport manager = new SendingTransport(config().build(), reports);
 
     SnapshotSenderIT() throws IOException {
         peer = ScriptedPeer.listening();
@@ -179,7 +179,7 @@ class SnapshotSenderIT {
         TestSnapshotData snapshotData = TestSnapshotData.of(10);
         try (TransportRuntime runtime = new TransportRuntime(config().build(), reports, List.of(), coupler)) {
             runtime.start();
-            manager = new PeerManager(runtime);
+            manager = new SendingTransport(runtime);
             manager.addPeer(REMOTE, List.of(peer.url()));
             manager.start();
 

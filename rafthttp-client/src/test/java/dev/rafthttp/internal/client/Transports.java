@@ -51,8 +51,8 @@ final class Transports {
         return config().peerDialect(Dialect.ETCD).pullStreams(Timeouts.LONG, Duration.ofMillis(10));
     }
 
-    static PeerManager started(TestConfig config, RaftCallback reports, URI... urls) {
-        PeerManager manager = new SendingTransport(config.build(), reports);
+    static SendingTransport started(TestConfig config, RaftCallback reports, URI... urls) {
+        SendingTransport manager = new SendingTransport(config.build(), reports);
         manager.addPeer(REMOTE, List.of(urls));
         manager.start();
         return manager;

@@ -38,7 +38,7 @@ public interface TransportHooks {
 
     /**
      * Returns whether the transport dials and redials the stream automatically. If false, it dials only when {@code
-     * TransportInternals.dial} is called.
+     * PeerControl.dial} is called.
      */
     default boolean isAutoDial(MemberId peer, StreamType type) {
         return true;

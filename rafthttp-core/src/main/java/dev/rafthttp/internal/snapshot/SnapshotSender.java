@@ -74,7 +74,7 @@ public final class SnapshotSender {
         this.client = client;
     }
 
-    /** Implements {@code TransportInternals.sendSnapshot}. */
+    /** Implements {@code PeerControl.sendSnapshot}. */
     public CompletionStage<Boolean> send(
             long group, Message message, SnapshotSource source, boolean inline, Runnable onWaiting) {
         int ofGroup;

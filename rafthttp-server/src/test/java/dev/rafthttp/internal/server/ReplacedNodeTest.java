@@ -71,7 +71,7 @@ class ReplacedNodeTest {
     }
 
     private void replaceNode() {
-        TransportInternals.of(transport).replaceNode(raft);
+        TransportInternals.of(transport).peers().replaceNode(raft);
     }
 
     /** Replaces the node once the receiver has accepted the headers, sends the body, and returns the status. */

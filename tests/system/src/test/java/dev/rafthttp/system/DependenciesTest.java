@@ -9,6 +9,7 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import static dev.rafthttp.system.ShippedModule.CLASSES;
 import static dev.rafthttp.system.ShippedModule.in;
 
+import dev.rafthttp.internal.client.PeerControl;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.SnapshotRejectedException;
 import dev.rafthttp.internal.snapshot.StagedSnapshot;
@@ -46,6 +47,7 @@ class DependenciesTest {
                                 "dev.rafthttp.internal.stats..")
                         .and(not(belongToAnyOf(
                                 TransportInternals.class,
+                                PeerControl.class,
                                 StagingDirectory.class,
                                 StagedSnapshot.class,
                                 SnapshotRejectedException.class))))

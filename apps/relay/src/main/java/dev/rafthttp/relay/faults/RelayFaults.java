@@ -80,7 +80,7 @@ public final class RelayFaults {
             this.sender = sender;
             this.isSendable = transports
                     .apply(sender)
-                    .map(transport -> transport.watchQueue(Envelope.of(message)))
+                    .map(transport -> transport.peers().watchQueue(Envelope.of(message)))
                     .orElse(() -> false);
         }
 
@@ -98,11 +98,12 @@ public final class RelayFaults {
             StreamType type = Lane.of(message.getType()) == Lane.MSGAPP ? StreamType.MSGAPP : StreamType.MESSAGE;
             transports
                     .apply(sender)
-                    .ifPresent(proxy -> proxy.closeStream(
-                            receiver,
-                            type,
-                            Direction.OUTBOUND,
-                            new IOException("stream closed by fault injection (" + FaultsApi.PATH + ")")));
+                    .ifPresent(proxy -> proxy.peers()
+                            .closeStream(
+                                    receiver,
+                                    type,
+                                    Direction.OUTBOUND,
+                                    new IOException("stream closed by fault injection (" + FaultsApi.PATH + ")")));
         }
 
         @Override

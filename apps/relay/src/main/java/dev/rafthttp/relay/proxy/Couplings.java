@@ -200,7 +200,7 @@ final class Couplings {
     /** Dials from a member's proxy, or calls {@code notDialed} if either member has been removed. */
     private void dial(MemberId proxied, MemberId peer, StreamType type, Consumer<RaftTransportException> notDialed) {
         Optional<TransportInternals> transport = transports.apply(proxied);
-        if (transport.isEmpty() || !transport.get().dial(peer, type)) {
+        if (transport.isEmpty() || !transport.get().peers().dial(peer, type)) {
             notDialed.accept(new PeerUnreachableException("no route from member " + proxied + " to member " + peer));
         }
     }
@@ -219,8 +219,8 @@ final class Couplings {
         if (running.contains(member) && !isAttachedFrom(member) && running.remove(member)) {
             transports
                     .apply(member)
-                    .ifPresent(proxy ->
-                            proxy.replaceNode(proxy.runtime().environment().callback()));
+                    .ifPresent(proxy -> proxy.peers()
+                            .replaceNode(proxy.runtime().environment().callback()));
         }
     }
 
@@ -464,14 +464,14 @@ final class Couplings {
         public void closeSource(Throwable cause) {
             transports
                     .apply(link.to())
-                    .ifPresent(proxy -> proxy.closeStream(link.from(), link.type(), Direction.INBOUND, cause));
+                    .ifPresent(proxy -> proxy.peers().closeStream(link.from(), link.type(), Direction.INBOUND, cause));
         }
 
         @Override
         public void closeSink(Throwable cause) {
             transports
                     .apply(link.from())
-                    .ifPresent(proxy -> proxy.closeStream(link.to(), link.type(), Direction.OUTBOUND, cause));
+                    .ifPresent(proxy -> proxy.peers().closeStream(link.to(), link.type(), Direction.OUTBOUND, cause));
         }
     }
 }

@@ -194,7 +194,7 @@ public final class MemberProxy implements AutoCloseable {
         List<URI> urls = topology.listens(proxied);
         frontend.listen(urls);
         if (topology.expectsRemoteClients(proxied.id())) {
-            internals.checkListener(urls, urls);
+            internals.peers().checkListener(urls, urls);
         }
     }
 
@@ -244,7 +244,7 @@ public final class MemberProxy implements AutoCloseable {
 
     /** Sends a message on behalf of the proxied member. The stage completes when the lane has room for it. */
     CompletionStage<Void> send(Message message) {
-        return internals.sendWithBackpressure(Envelope.of(message));
+        return internals.peers().sendWithBackpressure(Envelope.of(message));
     }
 
     RaftTransport transport() {
@@ -294,7 +294,7 @@ public final class MemberProxy implements AutoCloseable {
                 new PeerUnreachableException("the proxy for member " + member.id() + " is closing");
         for (MemberId peer : peers) {
             for (StreamType type : StreamType.values()) {
-                internals.closeStream(peer, type, Direction.OUTBOUND, cause);
+                internals.peers().closeStream(peer, type, Direction.OUTBOUND, cause);
             }
         }
         transport.close();

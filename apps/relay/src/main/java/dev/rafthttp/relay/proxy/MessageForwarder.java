@@ -146,7 +146,8 @@ final class MessageForwarder implements SnapshotFileCallback {
         AtomicBoolean isWritten = new AtomicBoolean();
         return verification
                 .get()
-                .thenCompose(verified -> proxy.internals().post(Envelope.of(message), () -> isWritten.set(true)))
+                .thenCompose(
+                        verified -> proxy.internals().peers().post(Envelope.of(message), () -> isWritten.set(true)))
                 .whenComplete((done, failure) -> countPost(envelope, isWritten.get(), failure))
                 .exceptionallyCompose(
                         failure -> CompletableFuture.failedStage(ErrorResponses.forPost(Failures.cause(failure))));
@@ -175,7 +176,7 @@ final class MessageForwarder implements SnapshotFileCallback {
     @Override
     public Optional<PeerUnreachableException> outage(MemberId sender) {
         return Optional.ofNullable(proxies.apply(sender))
-                .flatMap(proxy -> proxy.internals().outage(proxied));
+                .flatMap(proxy -> proxy.internals().peers().outage(proxied));
     }
 
     @Override

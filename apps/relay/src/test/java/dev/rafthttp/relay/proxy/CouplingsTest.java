@@ -10,6 +10,7 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.internal.client.PeerControl;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.config.TransportHooks.StreamRequest;
 import dev.rafthttp.internal.error.CustomResponse;
@@ -242,7 +243,11 @@ class CouplingsTest {
             }
             return true;
         };
-        return (TransportInternals)
-                Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {TransportInternals.class}, handler);
+        PeerControl peers = stub(PeerControl.class, handler);
+        return stub(TransportInternals.class, (transport, method, args) -> peers);
+    }
+
+    private static <T> T stub(Class<T> type, InvocationHandler handler) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }
 }

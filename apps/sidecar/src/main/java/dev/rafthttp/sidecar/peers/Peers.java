@@ -93,7 +93,8 @@ public final class Peers {
 
     /** Returns whether a member is a peer or a remote. */
     public boolean isKnown(long id) {
-        return id != 0 && (effective.containsKey(new MemberId(id)) || transport.isRemote(new MemberId(id)));
+        return id != 0
+                && (effective.containsKey(new MemberId(id)) || transport.peers().isRemote(new MemberId(id)));
     }
 
     public boolean isRemoved(MemberId id) {
@@ -161,7 +162,7 @@ public final class Peers {
     }
 
     private void forgetFormerRemotes() {
-        acknowledging.removeIf(id -> !transport.isRemote(id));
+        acknowledging.removeIf(id -> !transport.peers().isRemote(id));
     }
 
     /**
@@ -306,9 +307,11 @@ public final class Peers {
         state = next;
         effective = peers;
         try {
-            transport.setPeers(
-                    peers.values().stream().collect(Collectors.toMap(NodePeer::id, NodePeer::urls)),
-                    id -> Objects.requireNonNull(peers.get(id)).dialect());
+            transport
+                    .peers()
+                    .setPeers(
+                            peers.values().stream().collect(Collectors.toMap(NodePeer::id, NodePeer::urls)),
+                            id -> Objects.requireNonNull(peers.get(id)).dialect());
         } catch (IllegalStateException e) {
             state = previous;
             effective = before;

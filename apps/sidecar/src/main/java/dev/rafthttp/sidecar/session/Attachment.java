@@ -77,7 +77,7 @@ public final class Attachment {
         this.threads = threads;
         this.clock = clock;
         this.onChange = onChange;
-        transport.replaceNode(null);
+        transport.peers().replaceNode(null);
     }
 
     /** Opens a session on a connection, and ends the current one. Call on the connection's reading thread. */
@@ -93,7 +93,11 @@ public final class Attachment {
                 outgoing,
                 hello.getMerge(),
                 peers,
-                new NodeQueue(NodeQueue.MAX_MESSAGES, MemoryBudget.ofProcess(), counters, transport::reportBacklogFull),
+                new NodeQueue(
+                        NodeQueue.MAX_MESSAGES,
+                        MemoryBudget.ofProcess(),
+                        counters,
+                        transport.peers()::reportBacklogFull),
                 new Offers(connection, threads.disk(), threads.scheduler()),
                 threads.pool(),
                 clock);
@@ -109,7 +113,7 @@ public final class Attachment {
             session.write(draining);
         }
         current = session;
-        transport.replaceNode(incoming.to(session));
+        transport.peers().replaceNode(incoming.to(session));
         onChange.accept(true);
         LOG.info("node attached");
         connection.switchTo(session);
@@ -134,7 +138,7 @@ public final class Attachment {
     synchronized void detach(Session session, String reason) {
         if (session.equals(current)) {
             // Stop receiving first, because closing the session resumes paused streams.
-            transport.replaceNode(null);
+            transport.peers().replaceNode(null);
             current = null;
             onChange.accept(false);
             int queued = session.nodeQueue().size();

@@ -113,7 +113,7 @@ public final class Incoming {
                 .whenComplete((accepted, failure) -> {
                     charge.close();
                     if (failure != null) {
-                        transport.reportBacklogFull(envelope);
+                        transport.peers().reportBacklogFull(envelope);
                     }
                 });
     }

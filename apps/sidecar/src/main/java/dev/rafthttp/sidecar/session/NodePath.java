@@ -27,8 +27,8 @@ record NodePath(
     public void cut(Message message) {
         MemberId peer = new MemberId(direction == Direction.OUTBOUND ? routed.to() : routed.from());
         StreamType type = routed.lane() == Lane.MSGAPP ? StreamType.MSGAPP : StreamType.MESSAGE;
-        transport.closeStream(
-                peer, type, direction, new IOException("stream closed by fault injection (" + FaultsApi.PATH + ")"));
+        var cause = new IOException("stream closed by fault injection (" + FaultsApi.PATH + ")");
+        transport.peers().closeStream(peer, type, direction, cause);
     }
 
     @Override

@@ -154,7 +154,7 @@ public final class Outgoing {
             // The history needs every message before its response.
             tap.observe(routed);
         }
-        boolean isQueued = faults == null ? transport.enqueue(envelope) : enqueueWith(faults, routed, envelope);
+        boolean isQueued = faults == null ? transport.peers().enqueue(envelope) : enqueueWith(faults, routed, envelope);
         if (isQueued && !isTestCluster) {
             tap.observe(routed);
         }
@@ -162,7 +162,7 @@ public final class Outgoing {
 
     /** Flushes the lanes of the given messages and clears the list. */
     void flush(List<Envelope> unflushed) {
-        unflushed.forEach(transport::flush);
+        unflushed.forEach(transport.peers()::flush);
         unflushed.clear();
     }
 
@@ -282,13 +282,13 @@ public final class Outgoing {
         if (injector.fault(routed, routed.lane(), pathToPeer(routed)).isPresent()) {
             return true;
         }
-        boolean isQueued = transport.enqueue(envelope);
+        boolean isQueued = transport.peers().enqueue(envelope);
         injector.passed(routed);
         return isQueued;
     }
 
     private NodePath pathToPeer(RoutedMessage routed) {
-        BooleanSupplier isSendable = transport.watchQueue(routed.toEnvelope());
+        BooleanSupplier isSendable = transport.peers().watchQueue(routed.toEnvelope());
         Supplier<CompletionStage<Void>> send = () -> {
             if (isSendable.getAsBoolean()) {
                 transport.send(routed.toEnvelope());

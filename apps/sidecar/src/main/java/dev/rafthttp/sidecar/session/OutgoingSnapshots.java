@@ -193,7 +193,7 @@ public final class OutgoingSnapshots {
         }
 
         void open() {
-            Optional<PeerUnreachableException> outage = transport.outage(snapshot.peer());
+            Optional<PeerUnreachableException> outage = transport.peers().outage(snapshot.peer());
             if (request.getInline()
                     && !snapshot.message().getSnapshot().getData().isEmpty()) {
                 complete("the data is inline, but the message still contains snapshot.data");
@@ -274,11 +274,13 @@ public final class OutgoingSnapshots {
                 return;
             }
             progress.setTotal(data.size());
-            CompletionStage<Boolean> uploaded = transport.sendSnapshot(snapshot, data, request.getInline(), () -> {
-                // The data is no longer needed, and a slow node must not use up the space of other groups.
-                disk.execute(staged::discard);
-                report(ToNode.newBuilder().setWaiting(Waiting.getDefaultInstance()));
-            });
+            CompletionStage<Boolean> uploaded = transport
+                    .peers()
+                    .sendSnapshot(snapshot, data, request.getInline(), () -> {
+                        // The data is no longer needed, and a slow node must not use up the space of other groups.
+                        disk.execute(staged::discard);
+                        report(ToNode.newBuilder().setWaiting(Waiting.getDefaultInstance()));
+                    });
             uploaded.whenComplete((isSupported, failure) -> {
                 if (failure != null) {
                     complete(Failures.brief(failure));

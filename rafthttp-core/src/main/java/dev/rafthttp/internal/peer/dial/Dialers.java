@@ -40,7 +40,7 @@ public final class Dialers {
         mailbox.execute(() -> lanes.forEach(StreamDialer::start));
     }
 
-    /** Implements {@code TransportInternals.dial}. Never invokes a listener on the calling thread. */
+    /** Implements {@code PeerControl.dial}. Never invokes a listener on the calling thread. */
     public void dial(StreamType type) {
         mailbox.executeLater(lanes.get(type.ordinal())::dial);
     }
