@@ -14,18 +14,21 @@ final class InternalBuilder extends JettyRaftTransport.Builder implements Transp
     }
 
     @Override
-    public void hooks(TransportHooks hooks) {
+    public InternalBuilder hooks(TransportHooks hooks) {
         this.hooks = hooks;
+        return this;
     }
 
     @Override
-    public void httpConnections(HttpConnections connections) {
+    public InternalBuilder httpConnections(HttpConnections connections) {
         httpConnections = connections;
+        return this;
     }
 
     @Override
-    public void snapshotDirectory(StagingDirectory directory) {
+    public InternalBuilder snapshotDirectory(StagingDirectory directory) {
         snapshots = directory;
+        return this;
     }
 
     @Override

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.server.TransportInternals;
+import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.List;
@@ -57,11 +57,11 @@ class ImmediateDialTest {
 
     /** Lets a's first dials fail, and then attaches a node to b. */
     private void dialBeforeNodeAttaches() {
-        TransportInternals.of(b.transport()).peers().replaceNode(null);
+        Internals.of(b.transport()).peers().replaceNode(null);
         a.addPeer(b, b.url());
         await().until(() -> lane(a, b, Lane.MSGAPP).lastFailure().isPresent()
                 && lane(a, b, Lane.MESSAGE).lastFailure().isPresent());
-        TransportInternals.of(b.transport()).peers().replaceNode(new RecordingCallback());
+        Internals.of(b.transport()).peers().replaceNode(new RecordingCallback());
     }
 
     @Test

@@ -17,8 +17,8 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestSnapshots;
+import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
@@ -397,7 +397,8 @@ class SnapshotUploadIT {
     }
 
     private CompletionStage<Boolean> sendInline() {
-        return TransportInternals.of(leader).peers()
+        return Internals.of(leader)
+                .peers()
                 .sendSnapshot(Envelope.of(message(0)), SnapshotSource.of(file), true, () -> {});
     }
 

@@ -13,6 +13,7 @@ import dev.rafthttp.admin.http.FieldLimit;
 import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.nemesis.Nemesis;
 import dev.rafthttp.admin.state.Directories;
+import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.server.TransportInternals;
@@ -122,7 +123,7 @@ public final class Sidecar implements Service {
                     .listener(instruments.raft().linksOf(member))
                     .listener(progress)
                     .build(callback);
-            TransportInternals internals = TransportInternals.of(transport);
+            TransportInternals internals = Internals.of(transport);
             Peers peers = new Peers(
                     internals,
                     member,
@@ -186,9 +187,10 @@ public final class Sidecar implements Service {
                 .groups(true)
                 .executor(threads)
                 .closeTimeout(options.grace());
-        ((TransportInternals.Builder) builder).snapshotDirectory(snapshots);
-        ((TransportInternals.Builder) builder).httpConnections(FieldLimit.CONNECTIONS);
-        ((TransportInternals.Builder) builder).hooks(new Hooks());
+        Internals.of(builder)
+                .snapshotDirectory(snapshots)
+                .httpConnections(FieldLimit.CONNECTIONS)
+                .hooks(new Hooks());
         for (URI url : cluster.self().listen()) {
             UrlHost host = UrlHost.of(url);
             builder.listen(host.name(), host.port());

@@ -9,27 +9,22 @@ import dev.rafthttp.internal.snapshot.StagingDirectory;
 
 /**
  * The internal interface of a transport, for applications that are released together with the library (ADR 1).
- * Thread-safe; no method blocks.
+ * Obtain it from {@code Internals.of}. Thread-safe; no method blocks.
  */
 public interface TransportInternals extends RaftTransport {
-    /** The internal settings. Every {@code JettyRaftTransport.Builder} can be cast to this type. */
+    /** The internal settings of a {@code JettyRaftTransport.Builder}. */
     interface Builder {
         /** Replaces default behaviors of the transport. */
-        void hooks(TransportHooks hooks);
+        Builder hooks(TransportHooks hooks);
 
         /** Replaces Jetty's HTTP connections with an implementation that has stricter limits. */
-        void httpConnections(HttpConnections connections);
+        Builder httpConnections(HttpConnections connections);
 
         /** Replaces the snapshot receiver with a directory that the application also uses. */
-        void snapshotDirectory(StagingDirectory directory);
+        Builder snapshotDirectory(StagingDirectory directory);
 
         /** Returns the message size limit that results from the current settings. */
         int messageLimit();
-    }
-
-    /** Returns the internals of a transport built by {@code JettyRaftTransport.Builder}. */
-    static TransportInternals of(RaftTransport transport) {
-        return (TransportInternals) transport;
     }
 
     /** Returns the operations on peers that the public API does not offer. */

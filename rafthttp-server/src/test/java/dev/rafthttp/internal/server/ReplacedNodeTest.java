@@ -6,6 +6,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.raftpb.Message;
@@ -71,7 +72,7 @@ class ReplacedNodeTest {
     }
 
     private void replaceNode() {
-        TransportInternals.of(transport).peers().replaceNode(raft);
+        Internals.of(transport).peers().replaceNode(raft);
     }
 
     /** Replaces the node once the receiver has accepted the headers, sends the body, and returns the status. */

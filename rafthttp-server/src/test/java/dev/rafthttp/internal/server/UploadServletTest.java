@@ -8,9 +8,10 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestSnapshots;
+import dev.rafthttp.internal.access.Internals;
+import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
@@ -33,7 +34,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.platform.commons.support.ReflectionSupport;
 
 /** Tests how the bodies of upload parts are read. */
 class UploadServletTest {
@@ -60,7 +60,7 @@ class UploadServletTest {
                 .maxMemoryBytes(256 << 20)
                 .snapshotReceiver(new FileSnapshotStore(directory))
                 .build(new RecordingCallback());
-        budget = TransportInternals.of(member).runtime().environment().memory().requests();
+        budget = Internals.of(member).runtime().environment().memory().requests();
         member.addPeer(ReceivingMember.PEER, List.of(ClosedPort.URL));
         member.start();
         peer = new DialingPeer(member.urls().get(0));
@@ -69,10 +69,8 @@ class UploadServletTest {
     }
 
     private Peer peer(MemberId id) {
-        var peers = ReflectionSupport.findMethod(member.getClass(), "peers").orElseThrow();
-        return ((PeerRegistry) Objects.requireNonNull(ReflectionSupport.invokeMethod(peers, member)))
-                .find(id)
-                .orElseThrow();
+        var manager = (PeerManager) Internals.of(member).peers();
+        return manager.registry().find(id).orElseThrow();
     }
 
     private @Nullable String offer() throws IOException {
@@ -104,7 +102,7 @@ class UploadServletTest {
 
         peer.send(Arrays.copyOf(body, body.length - 1));
         await().until(() -> budget.usedBytes() > 0);
-        assertThat(peer(ReceivingMember.PEER).requests().usedBytes()).isZero();
+        assertThat(peer(ReceivingMember.PEER).posts().quota().usedBytes()).isZero();
 
         peer.close();
         await().until(() -> budget.usedBytes() == 0);

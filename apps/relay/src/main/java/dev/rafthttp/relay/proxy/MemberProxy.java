@@ -12,6 +12,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.http.CannotListenException;
+import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.common.Incarnation;
 import dev.rafthttp.internal.server.TransportInternals;
@@ -93,12 +94,11 @@ public final class MemberProxy implements AutoCloseable {
                 .executor(threads.pool())
                 .scheduler(threads.timer());
         Couplings.ProxyHooks hooks = couplings.of(member.id(), messages::forwardPost);
-        ((TransportInternals.Builder) builder).hooks(hooks);
+        Internals.of(builder).hooks(hooks).snapshotDirectory(snapshots);
         builder.listener(hooks);
-        ((TransportInternals.Builder) builder).snapshotDirectory(snapshots);
         traffic.streamsOf(member.id()).forEach(builder::listener);
         this.transport = builder.listener(events.snapshotsOf(member.id())).build(messages);
-        this.internals = TransportInternals.of(transport);
+        this.internals = Internals.of(transport);
         ServletContextHandler servlets = new ServletContextHandler("/");
         internals.servlets().addTo(servlets);
 
