@@ -89,7 +89,14 @@ type entries struct {
 }
 
 // An entry's other fields are in the context. The safety checker compares Data, and not every store retains AppendedAt.
-func raftpbEntry(e *raft.Log) layout  { return layout{2: &e.Term, 3: &e.Index, 4: &e.Data} }
+func raftpbEntry(e *raft.Log) layout {
+	// WIRE: the safety checker recognizes a membership change by the type EntryConfChange, which is 1. Decoding
+	// discards it, because the context has the exact type.
+	isConfChange := e.Type == raft.LogConfiguration ||
+		e.Type == raft.LogAddPeerDeprecated || e.Type == raft.LogRemovePeerDeprecated
+	return layout{1: &isConfChange, 2: &e.Term, 3: &e.Index, 4: &e.Data}
+}
+
 func contextEntry(e *raft.Log) layout { return layout{1: &e.Type, 2: &e.Extensions, 3: &e.AppendedAt} }
 
 // layouts maps a header and a body, which may be nil, to a raftpb.Message and to the message in its context.

@@ -48,6 +48,24 @@ func TestEveryFieldSurvivesEncoding(t *testing.T) {
 	}
 }
 
+func TestMembershipChangesAreConfChanges(t *testing.T) {
+	for logType, want := range map[raft.LogType]uint64{
+		raft.LogCommand: 0, raft.LogNoop: 0, raft.LogBarrier: 0,
+		raft.LogConfiguration: 1, raft.LogAddPeerDeprecated: 1, raft.LogRemovePeerDeprecated: 1,
+	} {
+		sent := raft.AppendEntriesRequest{Entries: []*raft.Log{{Index: 1, Type: logType}}}
+		encoded := encode(header{kind: msgApp}, &sent).Raftpb
+		var entryType uint64
+		is(t, layout{pbEntries: layout{1: &entryType}}.parse(encoded), nil)
+		equal(t, entryType, want)
+
+		var received raft.AppendEntriesRequest
+		_, err := decode(encoded, &received)
+		is(t, err, nil)
+		equal(t, received, sent)
+	}
+}
+
 func TestSizeEstimateIsUpperBound(t *testing.T) {
 	var args raft.AppendEntriesRequest
 	fill(reflect.ValueOf(&args).Elem(), new(int64))

@@ -125,7 +125,7 @@ impl<'a, C: TypeConfig, I: Stream<Item = AppendEntriesRequest<C>> + Unpin> Sende
         }
         // WIRE: the safety checker ignores a fragment, because it has no index.
         let data = self.fragments.split_to(self.fragments.len().min(limit).min(SPLIT_BYTES));
-        Ok(vec![Entry { data, ..Entry::default() }])
+        Ok(vec![Entry { kind: Entry::kind_of::<C>(&unsent[0]), data, ..Entry::default() }])
     }
 
     /// Sends one message, and keeps the rest of the request.

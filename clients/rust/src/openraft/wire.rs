@@ -35,6 +35,9 @@ const MSG_READ_INDEX_RESP: i32 = 16;
 const MSG_PRE_VOTE: i32 = 17;
 const MSG_PRE_VOTE_RESP: i32 = 18;
 
+const ENTRY_NORMAL: i32 = 0;
+const ENTRY_CONF_CHANGE: i32 = 1;
+
 /// Precedes the header in the MsgVote of a leadership transfer, so that the status recognizes it.
 const TRANSFER: &[u8] = b"CampaignTransfer";
 /// The reason for rejecting the snapshot of a deposed leader.
@@ -72,7 +75,9 @@ struct Raftpb {
 
 #[derive(prost::Message)]
 pub(super) struct Entry {
-    #[prost(uint64, tag = 2)]
+    #[prost(int32, tag = 1)]
+    pub(super) kind: i32,
+    #[prost(uint64)]
     pub(super) term: u64,
     #[prost(uint64)]
     pub(super) index: u64,
@@ -163,7 +168,13 @@ pub(super) enum Response<C: TypeConfig> {
 impl Entry {
     pub(super) fn encode<C: TypeConfig>(entry: &C::Entry) -> Result<Entry> {
         let (term, index) = position::<C>(Some(&entry.log_id()));
-        Ok(Entry { term, index, data: rmp_serde::to_vec_named(entry).map_err(io::Error::other)?.into() })
+        let data = rmp_serde::to_vec_named(entry).map_err(io::Error::other)?.into();
+        Ok(Entry { kind: Entry::kind_of::<C>(entry), term, index, data })
+    }
+
+    // WIRE: the safety checker recognizes a membership change by the entry's type.
+    pub(super) fn kind_of<C: TypeConfig>(entry: &C::Entry) -> i32 {
+        if entry.get_membership().is_some() { ENTRY_CONF_CHANGE } else { ENTRY_NORMAL }
     }
 
     pub(super) fn decode<C: TypeConfig>(&self) -> Result<C::Entry> {
@@ -298,5 +309,22 @@ impl<C: TypeConfig> Response<C> {
 
     pub(super) fn unexpected(&self) -> Error {
         io::Error::other(format!("unexpected response: {self:?}")).into()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use openraft::testing::{blank_ent, membership_ent};
+
+    use super::*;
+
+    openraft::declare_raft_types!(Types);
+
+    #[test]
+    fn marks_only_membership_entries_as_conf_changes() {
+        let encode = |entry| Entry::encode::<Types>(&entry).unwrap().encode_to_vec();
+        // The type is field 1, the term field 2, and the index field 3.
+        assert_eq!(encode(membership_ent::<Types>(5, 1, 7, vec![[1].into()]))[..6], [0x08, 1, 0x10, 5, 0x18, 7]);
+        assert_eq!(encode(blank_ent::<Types>(5, 1, 7))[..4], [0x10, 5, 0x18, 7]);
     }
 }
