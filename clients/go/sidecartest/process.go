@@ -44,7 +44,13 @@ type process struct {
 	hasFailed atomic.Bool
 }
 
-type response struct{ Outcome, Report, Error string }
+// A response is a verdict, a command to kill or start nodes, or an error.
+type response struct {
+	Outcome, Report string
+	Action          string
+	Members         []string
+	Error           string
+}
 
 func startProcess(names []string) (*process, error) {
 	ctx, terminate := context.WithCancel(context.Background())

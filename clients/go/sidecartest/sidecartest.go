@@ -6,6 +6,7 @@ package sidecartest
 
 import (
 	"fmt"
+	"os"
 	"strconv"
 	"testing"
 	"time"
@@ -22,8 +23,9 @@ type Cluster struct {
 	// Members are in the order of the names.
 	Members []Member
 
-	t       testing.TB
-	process *process
+	t        testing.TB
+	process  *process
+	reporter *reporter
 }
 
 // A Member is what a node needs to join the cluster.
@@ -38,9 +40,10 @@ type Member struct {
 // A Rule is a fault rule, such as Rule{"action": "drop", "from": "a", "types": []string{"MsgApp"}}.
 type Rule map[string]any
 
-// Nemesis configures [Cluster.RunNemesis]. The zero value runs ten steps from a random seed.
+// Nemesis configures [Cluster.RunNemesis]. The zero value runs every step that needs no restart once, with a random
+// seed.
 type Nemesis struct {
-	// Steps is the number of steps, which the seed chooses.
+	// Steps is the number of steps, which the seed chooses. The default is every available step once.
 	Steps int
 
 	// StepNames lists the steps to run instead, such as "isolated-leader".
@@ -51,6 +54,13 @@ type Nemesis struct {
 
 	// Timeout is the time within which the cluster must recover from each step. The default is one minute.
 	Timeout time.Duration
+
+	// Kill and Start enable the steps that restart nodes. RunNemesis calls them on the test's goroutine, and an error
+	// fails the run.
+	//
+	// Kill must stop the named member's node abruptly, without a flush or a leadership transfer, and close its client.
+	// Start must start it from its stored data, and must not wait for a leader.
+	Kill, Start func(name string) error
 }
 
 // Start starts a sidecar for each name. A hexadecimal name is also the member's ID, and any other is a server ID as in
@@ -62,19 +72,32 @@ func Start(t testing.TB, names ...string) *Cluster {
 		t.Fatal(err)
 	}
 	c := &Cluster{URL: started.URL, t: t, process: started}
-	t.Cleanup(func() {
-		t.Helper()
-		if started.hasFailed.Load() {
-			return
-		}
-		defer func() { c.must(started.stop()) }()
-		c.check(c.request("DELETE", "/v1/cluster", nil))
+	c.reporter = startReporter(func(batch []report) error {
+		_, err := started.request("POST", "/v1/nemesis/applied", map[string]any{"applied": batch})
+		return err
 	})
+	t.Cleanup(c.close)
 	for _, m := range started.Members {
 		peer := sidecar.Peer{ID: c.parseID(m.ID), Name: m.Name, URLs: []string{m.PeerURL}}
 		c.Members = append(c.Members, Member{peer, sidecar.Config{URL: m.SessionURL, Member: peer.ID, Cluster: c.parseID(started.Cluster)}})
 	}
 	return c
+}
+
+func (c *Cluster) close() {
+	c.t.Helper()
+	if err := c.reporter.close(); err != nil {
+		c.t.Errorf("rafthttp test-cluster: failed to report applied entries: %v", err)
+	}
+	if dropped := c.reporter.dropped.Load(); dropped > 0 {
+		// The test's log is hidden when it passes.
+		fmt.Fprintf(os.Stderr, "warning: dropped %d reports of applied entries because the queue was full\n", dropped)
+	}
+	if c.process.hasFailed.Load() {
+		return
+	}
+	defer func() { c.must(c.process.stop()) }()
+	c.check(c.request("DELETE", "/v1/cluster", nil))
 }
 
 // SetRules replaces the fault rules.
@@ -114,6 +137,15 @@ func (c *Cluster) IgnoreProperty(name string) {
 	c.request("POST", "/v1/nemesis/ignored-properties", map[string]any{"property": name})
 }
 
+// ReportApplied reports that the member's node has applied the entry at index. The digest, of 1 to 128 characters,
+// identifies the entry or the resulting state. Two different digests for one index are a safety violation.
+//
+// Any goroutine may call it, even after the test has ended. It never blocks: while 65,536 reports are queued, it drops
+// further ones, and a warning counts them. An invalid report fails the test at its end.
+func (c *Cluster) ReportApplied(name string, index uint64, digest string) {
+	c.reporter.add(report{name, index, digest})
+}
+
 // RunNemesis aims faults at the leader and its followers, and logs a report. Write to every member meanwhile. It fails
 // the test on a safety violation, an unexpected stop, if the cluster does not recover from a step, or if the run is
 // inconclusive.
@@ -134,9 +166,47 @@ func (c *Cluster) RunNemesis(n Nemesis) {
 	if n.Timeout != 0 {
 		options["timeout"] = fmt.Sprint(n.Timeout.Milliseconds(), "ms")
 	}
+	if (n.Kill == nil) != (n.Start == nil) {
+		c.t.Fatal("cannot run the nemesis with only one of Kill and Start")
+	}
+	if n.Kill != nil {
+		options["restarts"] = true
+	}
+	actions := map[string]func(string) error{"kill": n.Kill, "start": n.Start}
 	result := c.request("POST", "/v1/nemesis", options)
+	for result.Action != "" {
+		result = c.request("POST", resumePath, c.execute(actions[result.Action], result.Members))
+	}
 	c.check(result)
 	c.t.Log(result.Report)
+}
+
+const resumePath = "/v1/nemesis/resume"
+
+// execute calls action for each name until one fails, and returns the body of the request that resumes the run.
+func (c *Cluster) execute(action func(string) error, names []string) (body map[string]string) {
+	var name string
+	failure := func(cause any) map[string]string {
+		return map[string]string{"error": fmt.Sprintf("member %s: %v", name, cause)}
+	}
+	defer func() {
+		if body != nil {
+			return
+		}
+		// End the run, but do not call t.Fatal, which would hide a panic.
+		verdict, err := c.process.request("POST", resumePath, failure("the function panicked or ended the test"))
+		if err != nil {
+			c.t.Logf("rafthttp test-cluster: %v", err)
+		} else {
+			c.t.Log(verdict.Report)
+		}
+	}()
+	for _, name = range names {
+		if err := action(name); err != nil {
+			return failure(err)
+		}
+	}
+	return map[string]string{}
 }
 
 func (c *Cluster) check(verdict response) {

@@ -30,6 +30,9 @@ type recorder struct {
 
 func (r *recorder) Cleanup(f func())               { r.cleanups = append(r.cleanups, f) }
 func (r *recorder) Fatalf(format string, a ...any) { r.Fatal(fmt.Sprintf(format, a...)) }
+func (r *recorder) Errorf(format string, a ...any) {
+	r.failures = append(r.failures, fmt.Sprintf(format, a...))
+}
 func (r *recorder) Fatal(a ...any) {
 	r.failures = append(r.failures, fmt.Sprint(a...))
 	runtime.Goexit()
@@ -118,6 +121,21 @@ func TestViolationFailsTestAtItsEnd(t *testing.T) {
 			deliver(a, received, byte(m.ID), 1)
 		}
 	})
+}
+
+func TestDifferentDigestsFailTestAtItsEnd(t *testing.T) {
+	t.Setenv("JAVA_OPTS", "-Djava.io.tmpdir="+t.TempDir())
+	expectFailure(t, "state-machine-safety", func(t testing.TB) {
+		cluster := Start(t, "a", "b")
+		for index := range uint64(200) {
+			cluster.ReportApplied("a", index+1, strings.Repeat("<", 128))
+		}
+		cluster.ReportApplied("b", 200, "other")
+	})
+}
+
+func TestRejectedReportFails(t *testing.T) {
+	expectFailure(t, "db0", func(t testing.TB) { Start(t, "a").ReportApplied("db0", 1, "digest") })
 }
 
 func TestRunWithoutNodesFails(t *testing.T) {
