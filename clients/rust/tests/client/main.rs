@@ -11,6 +11,8 @@ mod proto;
 mod raft_rs;
 #[cfg(all(feature = "raft-rs", feature = "tls"))]
 mod real_sidecars;
+#[cfg(all(feature = "raft-rs", feature = "testing"))]
+mod restarts;
 mod session;
 #[cfg(feature = "testing")]
 mod testing;

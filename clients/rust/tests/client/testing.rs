@@ -86,6 +86,23 @@ async fn passes_expectations_to_nemesis() {
     cluster.run_nemesis(Nemesis { step_names: &["split-vote"], timeout, ..Nemesis::default() }).await;
 }
 
+#[tokio::test]
+#[ignore = "run by RustClientIT"]
+#[should_panic(expected = "state-machine-safety")]
+async fn reports_different_digests_on_drop() {
+    let cluster = Cluster::start(["a", "b"]);
+    let reporter = cluster.reporter();
+    tokio::spawn(async move { (1..=200).for_each(|index| reporter.report_applied("a", index, "one")) }).await.unwrap();
+    cluster.report_applied("b", 200, "other");
+}
+
+#[test]
+#[ignore = "run by RustClientIT"]
+#[should_panic(expected = "db0")]
+fn fails_rejected_report() {
+    Cluster::start(["a"]).report_applied("db0", 1, "digest");
+}
+
 /// Runs a test in a process of its own, because the environment is global. Returns its output.
 fn run_test_with(variables: &[(&str, &str)]) -> String {
     let mut test = Command::new(env::current_exe().unwrap());
