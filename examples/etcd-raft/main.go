@@ -17,7 +17,7 @@ func main() {
 	join := flag.Bool("join", false, "start with an empty log and join an existing cluster")
 	merge := flag.Bool("merge", true, "let the sidecar merge messages")
 	options := must(server.ParseOptions())
-	s := open(options.Sidecar.Member, options.Members, options.Data, *join)
+	s := open(options.Sidecar.Member, options.Members, options.Data, *join, defaultTuning)
 	config := options.Sidecar
 	config.Peers, config.Removed = server.Peers(s.state.URLs), s.state.Removed
 	if !*merge {
@@ -28,13 +28,8 @@ func main() {
 	defer client.Close()
 	go s.run(client)
 	must(0, server.Serve(options.Listen, map[string]server.Handler{
-		"PUT /kv/{name}": func(ctx context.Context, key, value string) (string, error) {
-			return s.propose(ctx, command{Key: key, Value: value, IsWrite: true})
-		},
-		// Replicate reads through the log so that they are linearizable.
-		"GET /kv/{name...}": func(ctx context.Context, key, _ string) (string, error) {
-			return s.propose(ctx, command{Key: key})
-		},
+		"PUT /kv/{name}":         s.put,
+		"GET /kv/{name...}":      s.get,
 		"PUT /members/{name}":    s.changeMember,
 		"DELETE /members/{name}": s.changeMember,
 		"PUT /leader/{name}":     s.transfer,

@@ -20,16 +20,26 @@ import (
 )
 
 const (
-	tick    = 100 * time.Millisecond
 	timeout = 5 * time.Second
-	// The number of entries between snapshots. Compaction keeps the last snapshotEvery/10 entries so that lagging
-	// followers can catch up without a snapshot.
-	snapshotEvery = 1000
-	noGroup       = 0
+	noGroup = 0
 	// The limit on in-flight bytes per follower. A higher limit would overflow the sidecar's queue and cause
 	// retransmissions.
 	maxInflightBytes = 8 << 20
 )
+
+// tuning holds the settings that the test reduces.
+type tuning struct {
+	tick time.Duration
+	// The number of entries between snapshots. Compaction keeps the last snapshotEvery/10 entries so that lagging
+	// followers can catch up without a snapshot.
+	snapshotEvery       uint64
+	maxMessageBytes     uint64
+	maxInflightMessages int
+}
+
+var defaultTuning = tuning{
+	tick: 100 * time.Millisecond, snapshotEvery: 1000, maxMessageBytes: 1 << 20, maxInflightMessages: 256,
+}
 
 // A command is the payload of a log entry.
 type command struct {
@@ -46,12 +56,16 @@ type state struct {
 }
 
 type store struct {
+	tuning
 	id      uint64
 	node    raft.Node
 	storage *raft.MemoryStorage
 	wal     *wal.Log
 	members *raftpb.ConfState
 	waiting sync.Map // Maps proposal IDs to result channels (chan string).
+
+	// If set, the Raft loop calls onApplied after it has applied an entry.
+	onApplied func(index uint64, applied state)
 
 	// Serializes leadership transfers. SIGTERM and the sidecar's shutdown may arrive together, and a second transfer would
 	// make two members campaign.
@@ -66,13 +80,14 @@ type store struct {
 	leaderLost chan struct{}
 }
 
-func open(id uint64, urls map[uint64][]string, dir string, join bool) *store {
+func open(id uint64, urls map[uint64][]string, dir string, join bool, tuning tuning) *store {
 	s := &store{id: id, storage: raft.NewMemoryStorage(), state: state{Keys: map[string]string{}, URLs: urls},
-		leaderLost: make(chan struct{})}
+		leaderLost: make(chan struct{}), tuning: tuning}
 	s.wal = must(wal.Open(dir, map[uint64]*raft.MemoryStorage{noGroup: s.storage}))
 	s.restore(must(s.storage.Snapshot()))
 	config := &raft.Config{ID: id, ElectionTick: 10, HeartbeatTick: 1, Storage: s.storage, Applied: s.applied,
-		MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 256, MaxInflightBytes: maxInflightBytes, CheckQuorum: true, PreVote: true}
+		MaxSizePerMsg: s.maxMessageBytes, MaxInflightMsgs: s.maxInflightMessages, MaxInflightBytes: maxInflightBytes,
+		CheckQuorum: true, PreVote: true}
 	if join || must(s.storage.LastIndex()) > 0 {
 		s.node = raft.RestartNode(config)
 		return s
@@ -87,7 +102,7 @@ func open(id uint64, urls map[uint64][]string, dir string, join bool) *store {
 
 // run is the Raft loop. Only this goroutine writes to disk and modifies the state.
 func (s *store) run(client *etcdraft.Client) {
-	for ticks := time.Tick(tick); ; {
+	for ticks := time.Tick(s.tick); ; {
 		select {
 		case <-client.Done():
 			server.ExitIfRejected(client.Err())
@@ -110,13 +125,16 @@ func (s *store) run(client *etcdraft.Client) {
 					// that member.
 					isSnapshotDue = true
 				}
+				if s.onApplied != nil {
+					s.onApplied(s.applied, s.state)
+				}
 			}
 			if ready.SoftState != nil {
 				s.setLeader(ready.Lead)
 			}
 			s.node.Advance()
 			// Compact only after Advance. Until then, Raft may reread the committed entries when it campaigns.
-			if isSnapshotDue || s.applied >= must(s.storage.FirstIndex())+snapshotEvery {
+			if isSnapshotDue || s.applied >= must(s.storage.FirstIndex())+s.snapshotEvery {
 				s.makeSnapshot()
 			}
 		}
@@ -179,8 +197,8 @@ func (s *store) setPeers(client *etcdraft.Client) {
 
 func (s *store) makeSnapshot() {
 	must(s.storage.CreateSnapshot(s.applied, s.members, must(json.Marshal(s.state))))
-	if s.applied >= must(s.storage.FirstIndex())+snapshotEvery/10 {
-		must(0, s.storage.Compact(s.applied-snapshotEvery/10))
+	if s.applied >= must(s.storage.FirstIndex())+s.snapshotEvery/10 {
+		must(0, s.storage.Compact(s.applied-s.snapshotEvery/10))
 	}
 	must(0, s.wal.Rewrite())
 }
@@ -192,6 +210,15 @@ func (s *store) restore(snapshot *raftpb.Snapshot) {
 		s.state, s.members, s.applied = state{}, snapshot.Metadata.ConfState, snapshot.Metadata.GetIndex()
 		must(0, json.Unmarshal(snapshot.Data, &s.state))
 	}
+}
+
+func (s *store) put(ctx context.Context, key, value string) (string, error) {
+	return s.propose(ctx, command{Key: key, Value: value, IsWrite: true})
+}
+
+// get replicates a read through the log so that it is linearizable.
+func (s *store) get(ctx context.Context, key, _ string) (string, error) {
+	return s.propose(ctx, command{Key: key})
 }
 
 // propose proposes a command, waits until it is applied locally, and returns the key's value. If the key is empty, it

@@ -71,6 +71,9 @@ func Open(dir string, groups map[uint64]*raft.MemoryStorage) (*Log, error) {
 	return l, errors.Join(l.file.Truncate(int64(l.size)), l.file.Sync(), syncDir(dir))
 }
 
+// Close closes the file without flushing the buffered records.
+func (l *Log) Close() error { return l.file.Close() }
+
 // Size returns the file size in bytes.
 func (l *Log) Size() int { return l.size }
 

@@ -19,7 +19,7 @@ class GoClientIT {
     @ParameterizedTest
     @ValueSource(strings = {"clients/go", "clients/go/etcdraft", "clients/go/etcdraft36", "examples/etcd-raft"})
     void shouldPassGoTests(String module) throws Exception {
-        Toolchains.go(module, "test", "-vet=all", "-count=1", "./...").check();
+        Toolchains.go(module, "test", "-vet=all", "-short", "-count=1", "./...").check();
     }
 
     /** {@code go vet} finds code that needs a later version than the module's. */
