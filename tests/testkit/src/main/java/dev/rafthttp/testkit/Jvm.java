@@ -59,12 +59,15 @@ public final class Jvm {
 
     /** Writes an executable that runs {@link #rafthttp(List, List)} with its arguments and {@code JAVA_OPTS}. */
     public static Path launcher(Path directory, List<String> options) throws IOException {
-        String arguments = rafthttp(options, List.of()).words().stream()
-                .skip(1)
-                .map(word -> "'" + word + "'")
-                .collect(Collectors.joining(" "));
+        return script(directory.resolve("rafthttp"), rafthttp(options, List.of()));
+    }
+
+    /** Writes an executable that runs one of this class's commands with its arguments and {@code JAVA_OPTS}. */
+    public static Path script(Path path, Command java) throws IOException {
+        String arguments =
+                java.words().stream().skip(1).map(word -> "'" + word + "'").collect(Collectors.joining(" "));
         String script = "#!/bin/sh\nexec '%s' $JAVA_OPTS %s \"$@\"\n".formatted(JAVA, arguments);
-        Path file = Files.writeString(directory.toAbsolutePath().resolve("rafthttp"), script);
+        Path file = Files.writeString(path.toAbsolutePath(), script);
         return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
     }
 

@@ -260,7 +260,7 @@ final class RaftMember implements AutoCloseable {
     /** Writes a key once. Throws unless the store acknowledges the write. */
     void put(String key, String value) throws IOException, InterruptedException {
         int status = request("PUT", "/kv/" + key, value).statusCode();
-        if (status != 200) {
+        if (status != 200 && status != 204) {
             throw new IOException("failed to put " + key + " on " + this + ": status " + status);
         }
     }

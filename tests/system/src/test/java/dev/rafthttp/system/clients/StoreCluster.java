@@ -4,7 +4,9 @@ import dev.rafthttp.junit.RaftCluster;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -13,21 +15,29 @@ record StoreCluster(List<RaftMember> members) implements FaultMatrix.Cluster {
     /** The stores create a snapshot every 1,000 entries, and keep up to 256 entries before it. */
     private static final int WRITES_TO_FORCE_SNAPSHOT = 1_400;
 
-    static final int NEMESIS_STEPS = 30;
-
-    /** Runs the nemesis against a store whose sidecars are a test cluster. It must cause no alarm. */
+    /**
+     * Runs every step of the nemesis against a store whose sidecars are a test cluster. It must cause no alarm. The
+     * system property {@code rafthttp.members} sets the number of members.
+     */
     static void runNemesis(Path program, Path directory, List<RaftMember> members) throws Exception {
-        try (RaftCluster cluster = RaftCluster.start("1", "2", "3")) {
-            for (String name : cluster.members()) {
+        String[] names = IntStream.rangeClosed(1, Integer.getInteger("rafthttp.members", 3))
+                .mapToObj(Integer::toHexString)
+                .toArray(String[]::new);
+        try (RaftCluster cluster = RaftCluster.start(names)) {
+            Map<String, RaftMember> byName = new HashMap<>();
+            for (String name : names) {
                 RaftMember member = new RaftMember(name, directory, cluster.sessionUrl(name));
                 member.moveTo(cluster.peerUrl(name));
                 members.add(member);
+                byName.put(name, member);
             }
-            for (RaftMember member : members) {
-                member.startNode(program, urls(members));
+            RaftCluster.NodeAction start = name -> byName.get(name).startNode(program, urls(members));
+            for (String name : names) {
+                start.run(name);
             }
+            cluster.enableRestarts(name -> byName.get(name).killNode(), start);
             try (Writers writers = new Writers(members)) {
-                String report = cluster.runNemesis(NEMESIS_STEPS);
+                String report = cluster.runNemesis();
                 System.out.println("nemesis with " + program.getFileName() + ": " + writers + "; " + report);
             }
         }
