@@ -43,6 +43,10 @@
       <fileMode>0644</fileMode>
     </file>
     <file>
+      <source>${project.basedir}/../../NOTICE</source>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
       <!-- Lets nodes in other languages generate the message classes. -->
       <source>${project.basedir}/../../rafthttp-core/src/main/proto/raft.proto</source>
       <fileMode>0644</fileMode>

@@ -70,7 +70,15 @@ class DistributionIT {
             assertThat(files)
                     .extracting(file -> file.getFileName().toString())
                     .containsExactlyInAnyOrder(
-                            "bin", "lib", "licenses", "systemd", "LICENSE", "README.md", "raft.proto", "session.proto");
+                            "bin",
+                            "lib",
+                            "licenses",
+                            "systemd",
+                            "LICENSE",
+                            "NOTICE",
+                            "README.md",
+                            "raft.proto",
+                            "session.proto");
         }
         assertThat(home.resolve("bin/rafthttp")).isExecutable();
         assertThat(home.resolve("lib")).isDirectoryNotContaining("glob:**{kvstore,sqlite,microraft}*");
