@@ -229,6 +229,16 @@ class MainTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"dmeo, demo", "help ndoe, node"})
+    void shouldSuggestLauncherCommandWhenRunFromCheckout(String arguments, String command) {
+        environment.put("RAFTHTTP_LAUNCHER_COMMANDS", "demo,node");
+
+        assertThat(run(arguments.split(" ", -1))).isEqualTo(2);
+
+        assertThat(errLines()).contains("Did you mean: rafthttp " + command + "?");
+    }
+
+    @ParameterizedTest
     @CsvSource({"dmeo", "restart", "sidecar --pepper"})
     void shouldSuggestNothingWhenNoNameIsSimilar(String arguments) {
         assertThat(run(arguments.split(" ", -1))).isEqualTo(2);

@@ -5,6 +5,7 @@ import dev.rafthttp.admin.config.Terminal;
 import dev.rafthttp.admin.config.Version;
 import dev.rafthttp.internal.net.PeerUrls;
 import java.io.PrintStream;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +37,9 @@ public final class Commands {
     public static final String EXIT_2 = "2:Invalid option";
     public static final String EXIT_3 = "3:Fatal error, such as running out of memory";
 
+    /** The environment variable in which a checkout's launcher lists its own commands, separated by commas. */
+    static final String LAUNCHER_COMMANDS = "RAFTHTTP_LAUNCHER_COMMANDS";
+
     private Commands() {}
 
     /**
@@ -53,7 +57,7 @@ public final class Commands {
             return execute(root, words, environment, out, warning -> err.println(prefix + "warning: " + warning));
         } catch (UnmatchedArgumentException e) {
             err.println(prefix + Terminal.oneLine(PeerUrls.redact(describeUnmatched(e))));
-            List<String> similar = similarNames(e);
+            List<String> similar = similarNames(e, environment);
             if (!similar.isEmpty()) {
                 err.println("Did you mean: " + String.join(" or ", similar) + "?");
             }
@@ -185,15 +189,18 @@ public final class Commands {
     }
 
     /** Replaces picocli's suggestions, which include any name that shares two letters with the argument. */
-    private static List<String> similarNames(UnmatchedArgumentException failure) {
+    private static List<String> similarNames(UnmatchedArgumentException failure, Map<String, String> environment) {
         CommandSpec spec = failure.getCommandLine().getCommandSpec();
         String typed = failure.getUnmatched().stream().findFirst().orElse("").replaceAll("^-+|=.*", "");
         boolean isOption = failure.isUnknownOption();
-        return (isOption ? spec.optionsMap() : spec.subcommands())
-                .keySet().stream()
-                        .filter(name -> typed.length() > 1 && isSimilar(typed, name.replaceFirst("^-+", "")))
-                        .map(name -> isOption ? name : "rafthttp " + name)
-                        .toList();
+        List<String> names = new ArrayList<>((isOption ? spec.optionsMap() : spec.subcommands()).keySet());
+        if (!isOption && spec.parent() == null) {
+            names.addAll(List.of(environment.getOrDefault(LAUNCHER_COMMANDS, "").split(",", -1)));
+        }
+        return names.stream()
+                .filter(name -> typed.length() > 1 && isSimilar(typed, name.replaceFirst("^-+", "")))
+                .map(name -> isOption ? name : "rafthttp " + name)
+                .toList();
     }
 
     /** Matches a prefix, whole words, or a name with one letter added, omitted, replaced or moved. */

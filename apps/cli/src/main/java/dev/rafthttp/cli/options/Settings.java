@@ -22,10 +22,11 @@ final class Settings implements IDefaultValueProvider {
     private static final String PREFIX = "RAFTHTTP_";
 
     /**
-     * Environment variables that do not correspond to an option. They are read by the launcher script and by the
+     * Environment variables that do not correspond to an option. They are used by the launcher scripts and by the
      * benchmark's logback.xml.
      */
-    private static final Set<String> OTHER_VARIABLES = Set.of("RAFTHTTP_JAVA_OPTS", "RAFTHTTP_LOG_LEVEL");
+    private static final Set<String> OTHER_VARIABLES =
+            Set.of("RAFTHTTP_JAVA_OPTS", "RAFTHTTP_LOG_LEVEL", Commands.LAUNCHER_COMMANDS);
 
     private final Map<String, String> environment;
     private final ConfigFile file;

@@ -86,6 +86,16 @@ class CheckoutIT {
     }
 
     @Test
+    void shouldPassExampleCommandNamesWhenCommandIsUnknown() throws IOException {
+        rafthttp("sidecar");
+        Files.writeString(
+                home.resolve("apps/dist/target/rafthttp/bin/rafthttp"),
+                "#!/bin/sh\necho $RAFTHTTP_LAUNCHER_COMMANDS\n");
+
+        assertThat(rafthttp("dmeo").stdout()).isEqualTo("demo,node\n");
+    }
+
+    @Test
     void shouldPrintLogTailWhenBuildFails() throws IOException {
         maven("echo COMPILATION ERROR; exit 1");
 
