@@ -172,7 +172,7 @@ class AttachCommandIT {
         assertThat(node.err.toString(UTF_8))
                 .contains(
                         "rafthttp attach: line 1: malformed JSON",
-                        "; expected one JSON object per line",
+                        "; expected one JSON message per line",
                         "line 3: missing field to",
                         "line 4: missing field type",
                         "line 5: invalid membership.members[0].id \"b\"",
@@ -190,6 +190,18 @@ class AttachCommandIT {
                 .contains(
                         "{'result':{'line':7,'error':'cannot send the snapshot: unknown peer 8'}}",
                         "{'loss':{'member':'9','reason':'unknown_peer','detail':'unknown peer 9'}}");
+    }
+
+    @Test
+    void shouldStopReadingWhenLineIsTooLong() throws Exception {
+        // Each comma stands for a JSON value, which needs hundreds of bytes of heap.
+        String values = ",".repeat(Math.toIntExact(Runtime.getRuntime().maxMemory() / 256));
+
+        Running node = attach(first, membership, values, membership);
+
+        assertThat(node.exitStatus()).isEqualTo(3);
+        assertThat(node.err.toString(UTF_8)).contains("line 2 is too large", "expected one JSON message per line");
+        assertThat(node.lines()).contains("{'result':{'line':1}}").doesNotContain("{'result':{'line':3}}");
     }
 
     @Test

@@ -20,8 +20,9 @@ import picocli.CommandLine.Option;
 /** {@code rafthttp attach}: acts as a sidecar's node, with JSON lines on standard input and output. */
 @Command(
         name = "attach",
-        description = "Act as the node of a running sidecar, and replace its current node. Each input line is a Raft"
-                + " message or a membership in JSON, with decimal IDs. A MsgSnap or a membership delays the next line"
+        description = "Act as the node of a running sidecar, and replace its current node. Expects one JSON message"
+                + " per line: a Raft message or a membership, with decimal IDs. Stops reading at a line that is too"
+                + " long to parse in half of the heap. A MsgSnap or a membership delays the next line"
                 + " until its result arrives. Each output line is an object with one key: welcome, message, snapshot"
                 + " (up to 16 MiB), result, loss, draining or goodbye.",
         exitCodeList = {

@@ -10,6 +10,7 @@ import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.ProtoJson;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.json.StrictJson;
+import dev.rafthttp.cli.check.BoundedLines;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -39,6 +40,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A node that translates between JSON lines and the frames of one session. It has no queues: slow output pauses the
@@ -52,6 +54,7 @@ final class JsonNode {
     private static final Duration PING_INTERVAL = Duration.ofSeconds(1);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(4);
     private static final long POLL_MILLIS = 50;
+    private static final String EXPECTED_INPUT = "expected one JSON message per line";
 
     /** Longer than a client's, because a new JVM loads its TLS classes meanwhile. */
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(15);
@@ -223,11 +226,12 @@ final class JsonNode {
     }
 
     private void sendAll(InputStream in, SessionSocket socket, InlineSnapshots snapshots, boolean keepOpen)
-            throws IOException, InterruptedException {
+            throws InterruptedException {
         // ISO 8859-1 preserves the bytes, so that the JSON parser can reject invalid UTF-8.
-        BufferedReader lines = new BufferedReader(new InputStreamReader(in, StandardCharsets.ISO_8859_1));
+        BufferedReader lines =
+                new BufferedReader(new InputStreamReader(new BoundedLines(in), StandardCharsets.ISO_8859_1));
         long number = 0;
-        for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+        for (String line = nextLine(lines); line != null; line = nextLine(lines)) {
             number++;
             try {
                 if (!line.isBlank() && !send(number, line, socket, snapshots)) {
@@ -241,16 +245,25 @@ final class JsonNode {
         exitsOnPing = !keepOpen;
     }
 
+    /** Returns null at the end of the input. An oversized line also ends the input, because it may be endless. */
+    private @Nullable String nextLine(BufferedReader lines) {
+        try {
+            return lines.readLine();
+        } catch (IOException e) {
+            reject("stopped reading the input: " + describe(e) + "; " + EXPECTED_INPUT);
+            return null;
+        }
+    }
+
     private static JsonObject parse(String line) {
-        String expected = "expected one JSON object per line";
         try {
             if (StrictJson.parse(StandardCharsets.ISO_8859_1.encode(line)) instanceof JsonObject json) {
                 return json;
             }
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException(e.getMessage() + "; " + expected, e);
+            throw new IllegalArgumentException(e.getMessage() + "; " + EXPECTED_INPUT, e);
         }
-        throw new IllegalArgumentException(expected);
+        throw new IllegalArgumentException(EXPECTED_INPUT);
     }
 
     /** Sends one line, and waits for its result if it has one. Returns false if the connection has failed. */

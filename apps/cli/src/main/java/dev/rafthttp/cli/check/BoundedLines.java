@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /** A JSON Lines stream that fails if parsing a single line would exceed a memory limit. Not thread-safe. */
-final class BoundedLines extends FilterInputStream {
+public final class BoundedLines extends FilterInputStream {
     /**
      * Estimated heap bytes per input byte. The input is copied into the line buffer, Gson's tree, the protobuf parser
      * and the message.
@@ -21,6 +21,11 @@ final class BoundedLines extends FilterInputStream {
     private final long maxBytes;
     private long line = 1;
     private long cost;
+
+    /** Allows each line half of the heap. */
+    public BoundedLines(InputStream in) {
+        this(in, Runtime.getRuntime().maxMemory() / 2);
+    }
 
     /** @param maxBytes the maximum estimated heap usage of one line */
     BoundedLines(InputStream in, long maxBytes) {

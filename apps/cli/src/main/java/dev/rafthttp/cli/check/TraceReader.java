@@ -46,8 +46,8 @@ final class TraceReader {
      * @throws IOException if the trace cannot be read or contains an invalid line
      */
     static void read(InputStream trace, Consumer<TraceRecord> records, Consumer<String> gaps) throws IOException {
-        BufferedReader lines = new BufferedReader(new InputStreamReader(
-                new BoundedLines(trace, Runtime.getRuntime().maxMemory() / 2), StandardCharsets.UTF_8));
+        BufferedReader lines =
+                new BufferedReader(new InputStreamReader(new BoundedLines(trace), StandardCharsets.UTF_8));
         long number = 0;
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {
             number++;
