@@ -13,11 +13,9 @@ import dev.rafthttp.internal.util.LogText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
@@ -40,10 +38,17 @@ public final class Diagnosis {
     private static final Duration SUSTAINED_PRESSURE = Duration.ofSeconds(3);
 
     private final Function<MemberId, String> names;
-    private final Map<Kind, List<String>> found = new EnumMap<>(Kind.class);
+    private final List<Finding> found = new ArrayList<>();
 
     /** Members already reported as unreachable or unroutable. Problems with their links are suppressed. */
     private final Set<MemberId> unavailable = new HashSet<>();
+
+    /** @param subject the names of the members concerned, or an empty string */
+    private record Finding(Kind kind, String subject, String message) {
+        Problem toProblem() {
+            return new Problem(kind.name().toLowerCase(Locale.ROOT), kind.critical ? "critical" : "warning", message);
+        }
+    }
 
     /** Problem kinds, most urgent first. */
     private enum Kind {
@@ -106,6 +111,7 @@ public final class Diagnosis {
     public void missingPeer(MemberId member) {
         add(
                 Kind.MISSING_PEER,
+                name(member),
                 "Member " + name(member)
                         + " acknowledges entries but is not a peer; the node's peer list is probably out of date");
     }
@@ -114,6 +120,7 @@ public final class Diagnosis {
     public void snapshotFailing(MemberId peer, long group, int failures, String cause) {
         add(
                 Kind.SNAPSHOT_FAILING,
+                name(peer),
                 "Snapshot to " + name(peer) + MessageText.ofGroup(group) + " failed " + failures + " times: " + cause);
     }
 
@@ -121,6 +128,7 @@ public final class Diagnosis {
     public void queueOverflowing(MemberId peer) {
         add(
                 Kind.QUEUE_OVERFLOWING,
+                name(peer),
                 "The send queue to " + name(peer) + " keeps overflowing; lower Raft's in-flight limits"
                         + " (MaxInflightMsgs and MaxInflightBytes in etcd's Raft), or increase the heap");
     }
@@ -128,12 +136,14 @@ public final class Diagnosis {
     /** Records that the relay has no route to a cluster member. */
     public void unrouted(MemberId member, String name, String reason) {
         unavailable.add(member);
-        add(Kind.UNROUTED, (name.isEmpty() ? member : name) + " cannot be routed: " + reason);
+        String subject = name.isEmpty() ? member.toString() : name;
+        add(Kind.UNROUTED, subject, subject + " cannot be routed: " + reason);
     }
 
     /**
-     * Checks the Raft and link status for further problems, then returns all problems found, most urgent first. Must be
-     * called only once.
+     * Checks the Raft and link status for further problems, then returns all problems found, most urgent first.
+     * Problems of one kind are ordered by member name, like the table of {@code rafthttp status}. Must be called only
+     * once.
      */
     public List<Problem> problems(RaftStatus raft, List<TransportStatus> transports) {
         checkLeader(raft);
@@ -141,10 +151,10 @@ public final class Diagnosis {
         checkLag(raft);
         transports.stream().findFirst().map(TransportStatus::memory).ifPresent(this::checkMemory);
         transports.forEach(transport -> transport.peers().forEach(peer -> checkLink(transport.member(), peer)));
-        List<Problem> problems = new ArrayList<>();
-        found.forEach((kind, messages) -> messages.forEach(message -> problems.add(
-                new Problem(kind.name().toLowerCase(Locale.ROOT), kind.critical ? "critical" : "warning", message))));
-        return problems;
+        return found.stream()
+                .sorted(Comparator.comparing(Finding::kind).thenComparing(Finding::subject))
+                .map(Finding::toProblem)
+                .toList();
     }
 
     private void checkMemory(TransportStatus.Memory memory) {
@@ -189,12 +199,15 @@ public final class Diagnosis {
     private void checkMembers(RaftStatus raft) {
         for (MemberId member : raft.unreachable()) {
             if (unavailable.add(member)) {
-                add(Kind.UNREACHABLE, "Member " + name(member) + " is unreachable");
+                add(Kind.UNREACHABLE, name(member), "Member " + name(member) + " is unreachable");
             }
         }
         for (RaftStatus.Follower follower : raft.followers()) {
             if (raft.leader().isPresent() && !follower.responding() && !unavailable.contains(follower.member())) {
-                add(Kind.UNRESPONSIVE, "Member " + name(follower.member()) + " is not responding");
+                add(
+                        Kind.UNRESPONSIVE,
+                        name(follower.member()),
+                        "Member " + name(follower.member()) + " is not responding");
             }
         }
     }
@@ -227,9 +240,9 @@ public final class Diagnosis {
                 .filter(lane -> !Objects.requireNonNull(peer.lanes().get(lane)).attached())
                 .toList();
         if (detached.size() == 1) {
-            add(Kind.STREAM_DETACHED, "The " + detached.get(0).label() + " stream " + link + " is detached");
+            add(Kind.STREAM_DETACHED, link, "The " + detached.get(0).label() + " stream " + link + " is detached");
         } else if (!detached.isEmpty()) {
-            add(Kind.STREAM_DETACHED, "Both streams " + link + " are detached");
+            add(Kind.STREAM_DETACHED, link, "Both streams " + link + " are detached");
         }
         // Tolerate a 10% difference, because the default limit depends on the heap size, which can vary slightly
         // between members.
@@ -237,13 +250,18 @@ public final class Diagnosis {
                 .filter(limits -> Math.abs(limits.local() - limits.peer()) > limits.local() / 10)
                 .ifPresent(limits -> add(
                         Kind.LIMITS_DIFFER,
+                        link,
                         "Message size limits differ between " + name(from) + " (" + limits.local() + " bytes) and "
                                 + name(peer.id()) + " (" + limits.peer() + " bytes)"
                                 + "; set --max-message-bytes to the same value on both members"));
     }
 
     private void add(Kind kind, String message) {
-        found.computeIfAbsent(kind, any -> new ArrayList<>()).add(message);
+        add(kind, "", message);
+    }
+
+    private void add(Kind kind, String subject, String message) {
+        found.add(new Finding(kind, subject, message));
     }
 
     private String name(MemberId member) {

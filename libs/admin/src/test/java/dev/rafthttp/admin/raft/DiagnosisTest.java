@@ -86,6 +86,26 @@ class DiagnosisTest extends ObserverFixture {
     }
 
     @Test
+    void shouldOrderMembersByNameWhenIdsHaveAnotherOrder() {
+        commit(0, B, 2, 5, A, C);
+        setLinks(B, false);
+        setLinks(C, false);
+        pass(12_000);
+        observer.markAlive(A);
+        Diagnosis named = new Diagnosis(Map.of(A, "z", B, "y", C, "x")::get);
+        named.snapshotFailing(B, 0, 3, "disk full");
+        named.snapshotFailing(C, 0, 3, "disk full");
+
+        assertThat(named.problems(observer.status(), List.of()))
+                .extracting(Problem::message)
+                .endsWith(
+                        "Member x is unreachable",
+                        "Member y is unreachable",
+                        "Snapshot to x failed 3 times: disk full",
+                        "Snapshot to y failed 3 times: disk full");
+    }
+
+    @Test
     void shouldReportLagWhenFollowerIsPaused() {
         commit(0, A, 2, 5, B, C);
         commit(0, A, 2, 9, B);
