@@ -50,6 +50,8 @@
     <module>apps/relay</module>
     <module>apps/cli</module>
     <module>apps/junit</module>
+    <module>examples/library</module>
+    <module>examples/replicated-list</module>
     <module>examples/microraft</module>
     <module>examples/junit</module>
     <module>apps/dist</module>

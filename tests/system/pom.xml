@@ -35,6 +35,22 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- Only orders the build: the documented commands run this example. -->
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-example-library</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <!-- Only orders the build: the documented commands run this example. -->
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-example-replicated-list</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-junit</artifactId>
       <scope>test</scope>

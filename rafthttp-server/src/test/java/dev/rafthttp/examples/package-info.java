@@ -1,4 +1,4 @@
-/** The examples shown in the library tutorial and guides. */
+/** Tests the snippets in the library guides. */
 @NullMarked
 package dev.rafthttp.examples;
 

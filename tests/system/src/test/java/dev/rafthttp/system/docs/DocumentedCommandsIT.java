@@ -36,8 +36,13 @@ class DocumentedCommandsIT {
 
     private static final Path CHECKOUT = Checkout.root();
     /** The checkout directories and files that documented commands refer to. */
-    private static final List<String> SOURCES =
-            List.of("clients", "examples", "rafthttp-core/src/main/proto", "rafthttp-core/src/test/resources/golden");
+    private static final List<String> SOURCES = List.of(
+            "bin/rafthttp-example",
+            "pom.xml",
+            "clients",
+            "examples",
+            "rafthttp-core/src/main/proto",
+            "rafthttp-core/src/test/resources/golden");
     /**
      * The JVM options for documented commands. They enable only the C1 compiler, so that short-lived JVMs start faster.
      */
@@ -140,6 +145,9 @@ class DocumentedCommandsIT {
                 """.formatted(
                         CHECKOUT.resolve("examples/microraft/bin/kvstore"), home.resolve("bin/rafthttp")));
         Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwx------"));
+        // The examples' launcher is the real one, with a build step that does nothing.
+        Files.writeString(
+                tree.resolve("bin/build.sh"), Files.readString(CHECKOUT.resolve("bin/build.sh")) + "build() { :; }\n");
         Files.createDirectories(tree.resolve("apps/dist/target/rafthttp"));
         Files.createSymbolicLink(tree.resolve("apps/dist/target/rafthttp/lib"), home.resolve("lib"));
         for (String each : SOURCES) {

@@ -1,4 +1,4 @@
-package dev.rafthttp.examples;
+package dev.rafthttp.examples.library;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -7,19 +7,21 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import org.junit.jupiter.api.Test;
 
-/** Runs the example program from the library tutorial. */
-class FirstProgramIT {
+/** Runs the program of the README and the library tutorial. */
+class SendMsgAppTest {
 
     @Test
-    void shouldPrintReceivedHeartbeat() throws InterruptedException {
+    void shouldPrintEntryAndResponse() throws InterruptedException {
         PrintStream stdout = System.out;
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         System.setOut(new PrintStream(printed, true, UTF_8));
         try {
-            FirstProgram.main(new String[0]);
+            SendMsgApp.main(new String[0]);
         } finally {
             System.setOut(stdout);
         }
-        assertThat(printed.toString(UTF_8)).contains("member 2 received MsgHeartbeat");
+        assertThat(printed.toString(UTF_8))
+                .containsSubsequence(
+                        "member 2 received MsgApp with entry 1: hello", "member 1 received MsgAppResp for entry 1");
     }
 }

@@ -1,4 +1,4 @@
-package dev.rafthttp.microraft.examples;
+package dev.rafthttp.examples.list;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.microraft.MemberEndpoint;
@@ -21,7 +21,7 @@ import java.util.function.Function;
  * Replicates a list of words across three members, then adds a fourth member and prints its list. In production, each
  * member would run in its own process.
  */
-final class ReplicatedList {
+public final class ReplicatedList {
     private static final List<MemberEndpoint> FOUNDERS = List.of(
             MemberEndpoint.of(1, "http://127.0.0.1:12391"),
             MemberEndpoint.of(2, "http://127.0.0.1:12392"),

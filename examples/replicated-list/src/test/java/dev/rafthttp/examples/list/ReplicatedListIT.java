@@ -1,4 +1,4 @@
-package dev.rafthttp.microraft.examples;
+package dev.rafthttp.examples.list;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;

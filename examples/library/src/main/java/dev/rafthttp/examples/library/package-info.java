@@ -1,0 +1,5 @@
+/** Sends a MsgApp with the plain transport. */
+@NullMarked
+package dev.rafthttp.examples.library;
+
+import org.jspecify.annotations.NullMarked;
