@@ -18,6 +18,7 @@ theme:
     - media: "(prefers-color-scheme: dark)"
       scheme: slate
 extra_css: [site.css]
+hooks: [.ci/site-hooks.py]
 
 markdown_extensions:
   - pymdownx.superfences
