@@ -135,7 +135,8 @@ public abstract sealed class RaftNetwork permits RaftCluster, RaftRelay {
 
     private String run(NemesisOptions options) throws InterruptedException {
         nemesis().reportProgressTo(System.err::println);
-        Verdict verdict = nemesis().run(options, names.stream().collect(Collectors.toMap(this::id, name -> name)), control);
+        Verdict verdict =
+                nemesis().run(options, names.stream().collect(Collectors.toMap(this::id, name -> name)), control);
         if (Thread.interrupted()) {
             throw new InterruptedException(verdict.report());
         }

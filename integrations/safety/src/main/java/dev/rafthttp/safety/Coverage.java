@@ -18,7 +18,8 @@ final class Coverage {
         OUTSIDE_MEMBER("all rules on messages, since a member outside the test cluster took part"),
         MEMBERSHIP_CHANGE("election-quorum and commit-quorum, since the voters changed"),
         REPLACED_MEMBER("the rules on a member's earlier state, when it reconnected after the voters had changed"),
-        UNSEEN_ELECTION("election-quorum, commit-quorum and consistency-check, for a leader whose election was not seen"),
+        UNSEEN_ELECTION(
+                "election-quorum, commit-quorum and consistency-check, for a leader whose election was not seen"),
         SHARED_TERM("commit-quorum and consistency-check, for the entries of a term that may have had several leaders"),
         OLD_TERM("all rules on messages of terms before the last " + Elections.MAX_TERMS),
         EARLIER_DATA("commit-quorum and consistency-check, for entries from before the test cluster"),

@@ -84,7 +84,8 @@ final class HistoryRules {
                 }
             }
             default -> {
-                // A snapshot proves nothing. MicroRaft's followers send them, and hashicorp/raft restores a backup as one.
+                // A snapshot proves nothing. MicroRaft's followers send them, and hashicorp/raft restores a backup as
+                // one.
             }
         }
     }
@@ -207,7 +208,8 @@ final class HistoryRules {
             return;
         }
         // A Raft that matches responses to calls may fill in the term before it adopts the candidate's.
-        List<Candidacy> possible = elections.candidacies()
+        List<Candidacy> possible = elections
+                .candidacies()
                 .filter(asked -> asked.member.equals(candidate) && asked.pendingVoters.contains(voter))
                 .filter(asked -> !matchesRequest || asked.term > seen.term())
                 .toList();
@@ -251,7 +253,9 @@ final class HistoryRules {
             firstLeaderTerm = Math.min(firstLeaderTerm, leader.term);
             leader.isElected = leader.request != null && leader.request.last().term() < leader.term;
             checkElectionQuorum(leader, seen);
-            if (GroupChecker.hasSharedTerm(message) && leader.request != null && elections.authorOf(leader.term) == null) {
+            if (GroupChecker.hasSharedTerm(message)
+                    && leader.request != null
+                    && elections.authorOf(leader.term) == null) {
                 coverage.suspend(Suspension.SHARED_TERM);
             }
         }
@@ -342,7 +346,8 @@ final class HistoryRules {
             return;
         }
         Observation announcement = seen.toObservation("the commit index is " + leader.commit);
-        Observation election = request.seen().toObservation("before its term, sender's log ends with " + request.last());
+        Observation election =
+                request.seen().toObservation("before its term, sender's log ends with " + request.last());
         if (leader.matchedBy(leader.member.commitQuorum()) >= leader.commit) {
             report(
                     COMMIT_QUORUM,
@@ -358,7 +363,8 @@ final class HistoryRules {
                     "committed entry " + leader.commit + ", which no majority has acknowledged",
                     decisive == null
                             ? election
-                            : decisive.seen().toObservation("a majority has entry " + decisive.index() + ", but no later one"),
+                            : decisive.seen()
+                                    .toObservation("a majority has entry " + decisive.index() + ", but no later one"),
                     announcement);
         }
     }
@@ -449,7 +455,9 @@ final class HistoryRules {
         long index = response.index();
         if (index <= 0) {
             // The leader may know which request this responds to.
-            index = response.seen().type() == MessageType.MsgAppResp ? follower.deliveredIndex : follower.heartbeatIndex;
+            index = response.seen().type() == MessageType.MsgAppResp
+                    ? follower.deliveredIndex
+                    : follower.heartbeatIndex;
         }
         if (index <= follower.matchIndex) {
             return;
@@ -476,7 +484,8 @@ final class HistoryRules {
             report(
                     CURRENT_LEADER,
                     "section 5.1",
-                    "is in term " + recipient.term + ", but acknowledged entries to the leader of term " + append.term(),
+                    "is in term " + recipient.term + ", but acknowledged entries to the leader of term "
+                            + append.term(),
                     append.toObservation("sender has led no later term"),
                     accepts);
         } else if (follower.laterTerm != null
@@ -486,7 +495,8 @@ final class HistoryRules {
                     CURRENT_LEADER,
                     "section 5.1",
                     "acknowledged entry " + response.index() + " in term " + recipient.term
-                            + ", although it received that entry only in term " + follower.laterTerm.term() + " or later",
+                            + ", although it received that entry only in term " + follower.laterTerm.term()
+                            + " or later",
                     follower.laterTerm.toObservation("sent before the entry arrived"),
                     accepts);
         }

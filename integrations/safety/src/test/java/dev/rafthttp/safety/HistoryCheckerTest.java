@@ -393,7 +393,8 @@ class HistoryCheckerTest {
 
     @Test
     void shouldForgetOldestDigests() {
-        LongStream.rangeClosed(0, AppliedDigests.MAX_INDEXES).forEach(index -> checker.applied(new MemberId(A), index, "one", 0));
+        LongStream.rangeClosed(0, AppliedDigests.MAX_INDEXES)
+                .forEach(index -> checker.applied(new MemberId(A), index, "one", 0));
         checker.applied(new MemberId(B), 0, "other", 0);
         checker.applied(new MemberId(B), 1, "other", 0);
 
@@ -450,7 +451,10 @@ class HistoryCheckerTest {
 
     @Test
     void shouldSuspendRulesWhenSecondGroupAppears() {
-        checker.sent(new MemberId(A), new Envelope(new MemberId(B), 7, message(MsgHeartbeat, A, B, 2).build()), 0);
+        checker.sent(
+                new MemberId(A),
+                new Envelope(new MemberId(B), 7, message(MsgHeartbeat, A, B, 2).build()),
+                0);
         announce(A, 2, 3);
 
         assertThat(violations).isEmpty();
@@ -496,7 +500,8 @@ class HistoryCheckerTest {
 
     /** Sends a vote request to each voter, of which only some receive it. */
     private void campaign(long candidate, long term, LogPosition last, long... recipients) {
-        Message.Builder request = message(MsgVote, candidate, 0, term).setIndex(last.index()).setLogTerm(last.term());
+        Message.Builder request =
+                message(MsgVote, candidate, 0, term).setIndex(last.index()).setLogTerm(last.term());
         voters.stream().filter(voter -> voter != candidate).forEach(voter -> send(request.setTo(voter)));
         LongStream.of(recipients).forEach(voter -> deliver(request.setTo(voter)));
     }
@@ -529,7 +534,8 @@ class HistoryCheckerTest {
     }
 
     private static Message.Builder append(long from, long to, long term, LogPosition previous, long... entryTerms) {
-        Message.Builder append = message(MsgApp, from, to, term).setIndex(previous.index()).setLogTerm(previous.term());
+        Message.Builder append =
+                message(MsgApp, from, to, term).setIndex(previous.index()).setLogTerm(previous.term());
         for (int i = 0; i < entryTerms.length; i++) {
             append.addEntriesBuilder().setIndex(previous.index() + 1 + i).setTerm(entryTerms[i]);
         }

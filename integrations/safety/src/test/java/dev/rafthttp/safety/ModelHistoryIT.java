@@ -84,7 +84,8 @@ class ModelHistoryIT {
     @ValueSource(booleans = {false, true})
     void shouldFindEveryMessageOfCorrectRaftJustified(boolean changesVoters) {
         for (long seed = SEED; seed < SEED + HISTORIES; seed++) {
-            HistoryReport report = new RaftModel(seed, Mutation.NONE, (message, time) -> {}).checkHistory(MESSAGES, changesVoters);
+            HistoryReport report =
+                    new RaftModel(seed, Mutation.NONE, (message, time) -> {}).checkHistory(MESSAGES, changesVoters);
 
             assertThat(report.violations()).as(Seed.howToRepeat(seed)).isEmpty();
             assertThat(report.suspensions()).as(Seed.howToRepeat(seed)).hasSize(changesVoters ? 1 : 0);
@@ -101,6 +102,9 @@ class ModelHistoryIT {
     void shouldFindInjectedBugInHistory(Mutation mutation, SafetyProperty rule) {
         HistoryReport report = new RaftModel(SEED, mutation, (message, time) -> {}).checkHistory(MESSAGES, false);
 
-        assertThat(report.violations()).as(Seed.howToRepeat(SEED)).extracting(SafetyViolation::property).contains(rule);
+        assertThat(report.violations())
+                .as(Seed.howToRepeat(SEED))
+                .extracting(SafetyViolation::property)
+                .contains(rule);
     }
 }

@@ -75,7 +75,8 @@ final class RaftModel {
 
     /** Runs like {@link #run}, and checks the members' histories. */
     HistoryReport checkHistory(long messages, boolean withVoterChanges) {
-        Set<MemberId> ids = members.stream().map(member -> new MemberId(member.id())).collect(Collectors.toSet());
+        Set<MemberId> ids =
+                members.stream().map(member -> new MemberId(member.id())).collect(Collectors.toSet());
         history = Optional.of(new HistoryChecker(ids, any -> {}));
         changesVoters = withVoterChanges;
         run(messages);
@@ -142,15 +143,14 @@ final class RaftModel {
         if (!oneIn(100) && !broken.contains(new Link(message.getFrom(), message.getTo()))) {
             int times = oneIn(100) ? 2 : 1;
             for (int i = 0; i < times; i++) {
-                after(
-                        randomDelay(),
-                        () -> deliver(message));
+                after(randomDelay(), () -> deliver(message));
             }
         }
     }
 
     private void deliver(Message message) {
-        history.ifPresent(checker -> checker.delivered(new MemberId(message.getFrom()), Envelope.of(message), nowMillis));
+        history.ifPresent(
+                checker -> checker.delivered(new MemberId(message.getFrom()), Envelope.of(message), nowMillis));
         members.get((int) message.getTo() - 1).receive(message);
     }
 

@@ -48,7 +48,10 @@ final class HistoryReplay {
         if (!isHistory || expectedEvents.equals(OptionalLong.of(events))) {
             return Optional.empty();
         }
-        return Optional.of(expectedEvents.isEmpty() ? "it has no header" : "it has " + events + " of " + expectedEvents.getAsLong() + " events");
+        return Optional.of(
+                expectedEvents.isEmpty()
+                        ? "it has no header"
+                        : "it has " + events + " of " + expectedEvents.getAsLong() + " events");
     }
 
     /** Returns the violations that the file proves. Two digests contradict each other whatever else is missing. */

@@ -59,12 +59,13 @@ final class TraceReader {
                 } else if (json.has("time") && json.has("message")) {
                     records.accept(new Sent(epochMillis(json, number), routed(json), text(json, "fault")));
                 } else if (json.has("time") && json.has("delivered")) {
-                    records.accept(new Delivered(epochMillis(json, number), routed(json.get("delivered").getAsJsonObject())));
+                    records.accept(new Delivered(
+                            epochMillis(json, number),
+                            routed(json.get("delivered").getAsJsonObject())));
                 } else if (json.has("time") && json.has("member")) {
                     records.accept(memberEvent(json, epochMillis(json, number)));
                 } else if (json.has("time") && json.has("step")) {
-                    records.accept(
-                            new StepChange(epochMillis(json, number), text(json, "step")));
+                    records.accept(new StepChange(epochMillis(json, number), text(json, "step")));
                 } else if (json.has("names")) {
                     records.accept(header(json));
                 } else {
@@ -96,7 +97,8 @@ final class TraceReader {
                 .getAsJsonObject()
                 .asMap()
                 .forEach((id, name) -> names.put(MemberId.parse(id), name.getAsString()));
-        OptionalLong events = line.has("events") ? OptionalLong.of(line.get("events").getAsLong()) : OptionalLong.empty();
+        OptionalLong events =
+                line.has("events") ? OptionalLong.of(line.get("events").getAsLong()) : OptionalLong.empty();
         return new Header(names, text(line, "report").orElse(""), events);
     }
 
@@ -111,7 +113,10 @@ final class TraceReader {
             long index = Long.parseUnsignedLong(line.get("applied").getAsString());
             return new Applied(epochMillis, member, index, text(line, "digest").orElse(""));
         }
-        return new Connected(epochMillis, member, Start.valueOf(text(line, "start").orElse("").toUpperCase(Locale.ROOT)));
+        return new Connected(
+                epochMillis,
+                member,
+                Start.valueOf(text(line, "start").orElse("").toUpperCase(Locale.ROOT)));
     }
 
     private static long epochMillis(JsonObject line, long lineNumber) throws IOException {

@@ -196,8 +196,11 @@ public final class AdminApi implements AutoCloseable {
                 case EventsApi.PATH -> events.handle(request, response, callback);
                 case Tap.PATH -> instruments.tap().handle(request, response, callback);
                 case FaultsApi.PATH -> faults.handle(request, response, callback);
-                case NemesisApi.PATH, NemesisApi.STOPS_PATH, NemesisApi.IGNORED_PATH, NemesisApi.RESUME_PATH, NemesisApi.APPLIED_PATH ->
-                    nemesis.handle(request, response, callback);
+                case NemesisApi.PATH,
+                        NemesisApi.STOPS_PATH,
+                        NemesisApi.IGNORED_PATH,
+                        NemesisApi.RESUME_PATH,
+                        NemesisApi.APPLIED_PATH -> nemesis.handle(request, response, callback);
                 case SafetyWatch.PATH -> instruments.safety().handle(request, response, callback);
                 case MetricsApi.PATH -> metrics.handle(request, response, callback);
                 case "/version" -> Json.get(request, response, callback, versions);

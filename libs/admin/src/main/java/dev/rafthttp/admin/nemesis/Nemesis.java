@@ -208,7 +208,8 @@ public final class Nemesis {
         }
     }
 
-    private Verdict execute(NemesisOptions options, Map<MemberId, String> names, Optional<NodeControl> control, Path file) {
+    private Verdict execute(
+            NemesisOptions options, Map<MemberId, String> names, Optional<NodeControl> control, Path file) {
         Roster roster = new Roster(view, nodes, membership, names, options.timeout());
         Supervisor supervisor = new Supervisor(names, control);
         Run run = new Run(options, faults, view, nodes, roster, clock, supervisor);

@@ -89,11 +89,15 @@ public final class NemesisApi {
     private void start(Request request, Response response, Callback callback) {
         JsonBody.read(request, response, callback, "a JSON object such as {\"seed\": 1}", body -> {
             JsonFields fields = new JsonFields(body);
-            boolean restarts = fields.optional("restarts", "true or false", JsonFields.checked(text -> text, Set.of("true", "false")::contains))
+            boolean restarts = fields.optional(
+                            "restarts",
+                            "true or false",
+                            JsonFields.checked(text -> text, Set.of("true", "false")::contains))
                     .filter("true"::equals)
                     .isPresent();
             fields.validate();
-            NemesisOptions options = NemesisOptions.parse(body, nemesis.orElseThrow().availableSteps(restarts));
+            NemesisOptions options =
+                    NemesisOptions.parse(body, nemesis.orElseThrow().availableSteps(restarts));
             RemoteRun run = new RemoteRun(nemesis.orElseThrow(), options, names.get(), restarts, runs::remove);
             runs.add(run);
             run.start(request, response, callback);
@@ -110,7 +114,11 @@ public final class NemesisApi {
                     return;
                 }
             }
-            Json.error(response, callback, HttpStatus.CONFLICT_409, "no run of the nemesis is waiting for a command's result");
+            Json.error(
+                    response,
+                    callback,
+                    HttpStatus.CONFLICT_409,
+                    "no run of the nemesis is waiting for a command's result");
         });
     }
 

@@ -57,7 +57,9 @@ final class Nodes {
 
     /** Returns the members that the nemesis has started, and that have not connected yet. */
     synchronized List<MemberId> starting() {
-        return nodes.keySet().stream().filter(member -> node(member).restart == Restart.STARTING).toList();
+        return nodes.keySet().stream()
+                .filter(member -> node(member).restart == Restart.STARTING)
+                .toList();
     }
 
     synchronized void expectStop(MemberId member) {

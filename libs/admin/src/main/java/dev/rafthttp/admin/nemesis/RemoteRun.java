@@ -52,7 +52,11 @@ final class RemoteRun implements NodeControl {
 
     /** @param onEnd called when the run has ended */
     RemoteRun(
-            Nemesis nemesis, NemesisOptions options, Map<MemberId, String> names, boolean restarts, Consumer<RemoteRun> onEnd) {
+            Nemesis nemesis,
+            NemesisOptions options,
+            Map<MemberId, String> names,
+            boolean restarts,
+            Consumer<RemoteRun> onEnd) {
         this.nemesis = nemesis;
         this.options = options;
         thread = new Thread(() -> run(names, restarts, onEnd), "nemesis");

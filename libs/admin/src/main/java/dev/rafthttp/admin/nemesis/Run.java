@@ -246,7 +246,9 @@ final class Run {
 
     /** Returns the members without the given ones. */
     List<MemberId> others(MemberId... excluded) {
-        return members().stream().filter(member -> !List.of(excluded).contains(member)).toList();
+        return members().stream()
+                .filter(member -> !List.of(excluded).contains(member))
+                .toList();
     }
 
     Leader currentLeader() {
@@ -302,7 +304,8 @@ final class Run {
     }
 
     /** Waits for the next message that satisfies a condition. Returns empty on timeout. */
-    Optional<RoutedMessage> awaitMessage(Predicate<RoutedMessage> condition, double electionTimeouts) throws RunFailure {
+    Optional<RoutedMessage> awaitMessage(Predicate<RoutedMessage> condition, double electionTimeouts)
+            throws RunFailure {
         capture(condition);
         await(() -> !captured().isEmpty(), electionTimeouts);
         Optional<RoutedMessage> first = captured().stream().findFirst();
@@ -325,9 +328,10 @@ final class Run {
         down = running;
         if (!await(() -> running.stream().noneMatch(roster::isRunning), options.timeout())) {
             down = running.stream().filter(member -> !roster.isRunning(member)).toList();
-            throw RunFailure.inconclusive("a session is still open " + options.timeout().toMillis()
-                    + " ms after the test killed " + String.join(", ", namesOf(running))
-                    + "; killing a node must also close its client");
+            throw RunFailure.inconclusive(
+                    "a session is still open " + options.timeout().toMillis()
+                            + " ms after the test killed " + String.join(", ", namesOf(running))
+                            + "; killing a node must also close its client");
         }
     }
 

@@ -208,7 +208,17 @@ public enum Step {
             FaultRule[] rules = {
                 drop().withProbability(0.1),
                 // A leader would append a forwarded proposal twice, and adapters forward other requests too.
-                FaultRule.of(FaultAction.DUPLICATE, MsgApp, MsgAppResp, MsgHeartbeat, MsgHeartbeatResp, MsgVote, MsgVoteResp, MsgPreVote, MsgPreVoteResp).withProbability(0.3),
+                FaultRule.of(
+                                FaultAction.DUPLICATE,
+                                MsgApp,
+                                MsgAppResp,
+                                MsgHeartbeat,
+                                MsgHeartbeatResp,
+                                MsgVote,
+                                MsgVoteResp,
+                                MsgPreVote,
+                                MsgPreVoteResp)
+                        .withProbability(0.3),
                 FaultRule.of(FaultAction.DELAY).withProbability(0.3).withDelay(Duration.ofMillis(1), run.time(0.25))
             };
             run.setRules(rules);
@@ -233,9 +243,16 @@ public enum Step {
             }
             MemberId candidate = new MemberId(vote.to());
             Stream<FaultRule> rivals = run.others(candidate).stream().map(drop(MsgPreVote)::from);
-            run.isolate(run.leader(), Stream.concat(Stream.of(drop(MsgVote)), rivals).toArray(FaultRule[]::new));
+            run.isolate(
+                    run.leader(),
+                    Stream.concat(Stream.of(drop(MsgVote)), rivals).toArray(FaultRule[]::new));
             run.goal(
-                    run.awaitMessage(is(MsgVote).and(from(candidate)).and(after(vote.message().getTerm())), ELECTION).isPresent(),
+                    run.awaitMessage(
+                                    is(MsgVote)
+                                            .and(from(candidate))
+                                            .and(after(vote.message().getTerm())),
+                                    ELECTION)
+                            .isPresent(),
                     "it began no later term");
             run.release();
             run.awaitNewLeader(0.5);
@@ -244,10 +261,13 @@ public enum Step {
         /** Returns one of the captured votes that together would elect a candidate. */
         private Optional<RoutedMessage> winningVote(Run run) {
             return run.captured().stream()
-                    .collect(Collectors.groupingBy(vote -> List.of(vote.to(), vote.message().getTerm())))
+                    .collect(Collectors.groupingBy(
+                            vote -> List.of(vote.to(), vote.message().getTerm())))
                     .values()
                     .stream()
-                    .filter(votes -> votes.stream().map(RoutedMessage::from).distinct().count() >= run.members().size() / 2)
+                    .filter(votes ->
+                            votes.stream().map(RoutedMessage::from).distinct().count()
+                                    >= run.members().size() / 2)
                     .map(votes -> votes.get(0))
                     .findAny();
         }
@@ -264,8 +284,13 @@ public enum Step {
                 run.goal(false, "it acknowledged no later entry");
                 return;
             }
-            run.goal(run.awaitLeader(leader -> leader.commit() > lastIndex(append), ELECTION), "no later entry was committed");
-            run.isolate(run.leader(), dropReplication().to(follower), drop(MsgVote, MsgPreVote).from(follower));
+            run.goal(
+                    run.awaitLeader(leader -> leader.commit() > lastIndex(append), ELECTION),
+                    "no later entry was committed");
+            run.isolate(
+                    run.leader(),
+                    dropReplication().to(follower),
+                    drop(MsgVote, MsgPreVote).from(follower));
             // Let the appends in flight arrive first.
             run.pause(0.25);
             run.deliver(append);
@@ -278,7 +303,8 @@ public enum Step {
 
         /** Returns an append after which the follower has acknowledged further entries. */
         private Optional<RoutedMessage> awaitOutdatedAppend(Run run, MemberId follower) throws RunFailure {
-            Predicate<RoutedMessage> isOutdated = append -> run.currentLeader().matched().getOrDefault(follower, 0L) > lastIndex(append);
+            Predicate<RoutedMessage> isOutdated =
+                    append -> run.currentLeader().matched().getOrDefault(follower, 0L) > lastIndex(append);
             // Many followers ignore an append that starts below their commit index, so try to keep that from advancing.
             run.setRules(hold(MsgAppResp));
             run.capture(is(MsgApp).and(to(follower)).and(each -> each.message().getEntriesCount() > 0));
@@ -288,8 +314,10 @@ public enum Step {
                 run.release();
                 run.await(() -> run.captured().stream().anyMatch(isOutdated), ELECTION);
             }
-            Optional<RoutedMessage> append = run.captured().stream().filter(isOutdated).findFirst();
-            run.setRules(dropReplication().to(follower), drop(MsgVote, MsgPreVote).from(follower));
+            Optional<RoutedMessage> append =
+                    run.captured().stream().filter(isOutdated).findFirst();
+            run.setRules(
+                    dropReplication().to(follower), drop(MsgVote, MsgPreVote).from(follower));
             run.release();
             return append;
         }
@@ -310,7 +338,8 @@ public enum Step {
             long term = run.currentLeader().term();
             run.note("drop the appends of leader %s, then let only it win the next election", leader);
             run.setRules(drop(MsgApp, MsgVote, MsgPreVote));
-            run.await(() -> run.currentLeader().lastIndex() - run.currentLeader().commit() >= BACKLOG, 4);
+            run.await(
+                    () -> run.currentLeader().lastIndex() - run.currentLeader().commit() >= BACKLOG, 4);
             // It steps down when it misses its followers, or sees their later term.
             run.setRules(dropReplication(), drop(MsgVoteResp));
             run.goal(run.awaitCampaigns(List.of(leader), ELECTION), "it did not step down");
@@ -321,7 +350,8 @@ public enum Step {
             run.setRules(rules);
             run.capture(is(MsgApp).and(after(term)).and(each -> endsInEarlierTerm(each.message())));
             run.goal(
-                    run.awaitLeader(next -> next.id().equals(leader) && next.term() > term && next.hasCommitted(), ELECTION),
+                    run.awaitLeader(
+                            next -> next.id().equals(leader) && next.term() > term && next.hasCommitted(), ELECTION),
                     "it was not elected again");
             run.goal(!run.captured().isEmpty(), "its uncommitted entries fit in one message");
         }
@@ -382,15 +412,22 @@ public enum Step {
             run.setRules(rest.stream().map(drop(MsgApp)::to).toList());
             run.pause(0.25);
             List<FaultRule> rules = new ArrayList<>(List.of(
-                    dropReplication(), drop(MsgVote, MsgVoteResp), drop().from(leader).to(rival), drop().from(rival).to(leader)));
+                    dropReplication(),
+                    drop(MsgVote, MsgVoteResp),
+                    drop().from(leader).to(rival),
+                    drop().from(rival).to(leader)));
             rest.stream().map(drop(MsgPreVote)::from).forEach(rules::add);
             run.setRules(rules);
-            run.capture(is(MsgVote).and(from(voter).or(to(voter).and(from(leader).or(from(rival))))));
+            run.capture(is(MsgVote)
+                    .and(from(voter).or(to(voter).and(from(leader).or(from(rival))))));
             // Not every leader steps down by itself.
             run.kill(List.of(leader));
             run.start();
             BooleanSupplier voterCampaigns = () -> run.captured().stream().anyMatch(from(voter));
-            run.await(() -> voterCampaigns.getAsBoolean() || !rivalRequests(run, voter).isEmpty(), ELECTION);
+            run.await(
+                    () -> voterCampaigns.getAsBoolean()
+                            || !rivalRequests(run, voter).isEmpty(),
+                    ELECTION);
             if (voterCampaigns.getAsBoolean()) {
                 // Without pre-votes, its term would rise as fast as theirs.
                 run.kill(List.of(voter));
@@ -403,7 +440,8 @@ public enum Step {
         private List<RoutedMessage> rivalRequests(Run run, MemberId voter) {
             NavigableMap<Long, Map<Long, RoutedMessage>> byTerm = new TreeMap<>(Comparator.reverseOrder());
             for (RoutedMessage request : run.captured()) {
-                byTerm.computeIfAbsent(request.message().getTerm(), any -> new TreeMap<>()).put(request.from(), request);
+                byTerm.computeIfAbsent(request.message().getTerm(), any -> new TreeMap<>())
+                        .put(request.from(), request);
             }
             return byTerm.values().stream()
                     .takeWhile(bySender -> !bySender.containsKey(voter.value()))
@@ -414,7 +452,8 @@ public enum Step {
         }
 
         /** Repeats a request until it has a response, because a member may ignore it for an election timeout. */
-        private boolean requestVote(Run run, RoutedMessage request, Predicate<RoutedMessage> response) throws RunFailure {
+        private boolean requestVote(Run run, RoutedMessage request, Predicate<RoutedMessage> response)
+                throws RunFailure {
             run.capture(response.and(each -> each.from() == request.to() && each.to() == request.from()));
             for (int attempt = 0; attempt < 12 && run.captured().isEmpty(); attempt++) {
                 run.deliver(request);

@@ -98,8 +98,7 @@ final class Trace {
 
     synchronized void beginStep(String description, long epochMillis) {
         isInStep = true;
-        append(new Line(
-                new StepChange(epochMillis, Optional.of(description)), ITEM_BYTES + 2L * description.length()));
+        append(new Line(new StepChange(epochMillis, Optional.of(description)), ITEM_BYTES + 2L * description.length()));
     }
 
     /** Ends the current step, if there is one. */
@@ -140,7 +139,12 @@ final class Trace {
      * @param isHistory whether deliveries and restarts were recorded
      * @return the diagram
      */
-    Path write(Path file, Map<MemberId, String> names, String report, Optional<SafetyViolation> violation, boolean isHistory)
+    Path write(
+            Path file,
+            Map<MemberId, String> names,
+            String report,
+            Optional<SafetyViolation> violation,
+            boolean isHistory)
             throws IOException {
         List<TraceRecord> records = records(names, report, isHistory);
         writeLines(file, records.stream().map(TraceRecord::toJson).iterator());

@@ -147,7 +147,8 @@ public final class SafetyWatch {
     /** Returns the current report, or empty if safety checking is disabled. */
     public Optional<SafetyReport> report() {
         return checker.map(SafetyChecker::report)
-                .map(messages -> historyReport().map(other -> merge(messages, other)).orElse(messages));
+                .map(messages ->
+                        historyReport().map(other -> merge(messages, other)).orElse(messages));
     }
 
     private static SafetyReport merge(SafetyReport messages, HistoryReport history) {

@@ -68,7 +68,9 @@ public final class Diagram {
 
     /** Sets the violation to show, unless an earlier one is set. Later messages no longer displace its proof. */
     public void highlight(SafetyViolation found) {
-        violation = violation.filter(known -> !known.second().time().isAfter(found.second().time())).or(() -> Optional.of(found));
+        violation = violation
+                .filter(known -> !known.second().time().isAfter(found.second().time()))
+                .or(() -> Optional.of(found));
     }
 
     /** Returns the oldest message, or the newest if that is further from the proof. */

@@ -52,7 +52,8 @@ class NemesisTest {
         List<Step> all = cluster.nemesis.availableSteps(true);
 
         Verdict verdict = cluster.nemesis.run(
-                NemesisOptions.parse(JsonParser.parseString("{seed: " + seed + "}").getAsJsonObject(), all),
+                NemesisOptions.parse(
+                        JsonParser.parseString("{seed: " + seed + "}").getAsJsonObject(), all),
                 cluster.names,
                 Optional.of(control));
 
@@ -287,7 +288,8 @@ class NemesisTest {
     @EnumSource(names = {"RESTARTED_FOLLOWER", "RESTARTED_CLUSTER"})
     @ExpectedErrors("violated")
     void shouldFindEntriesThatAreNotStored(Step step) {
-        cluster.onRestart = node -> node.log.subList(node.lastIndex() - 1, node.log.size()).clear();
+        cluster.onRestart =
+                node -> node.log.subList(node.lastIndex() - 1, node.log.size()).clear();
 
         assertFinds(step, "durable-log");
     }
@@ -328,11 +330,15 @@ class NemesisTest {
 
     @Test
     void shouldOfferOnlyStepsThatCanRun() {
-        assertThatIllegalArgumentException().isThrownBy(() -> run(Step.RESTARTED_LEADER)).withMessageContaining("not a relay");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> run(Step.RESTARTED_LEADER))
+                .withMessageContaining("not a relay");
 
         cluster.enableHistory();
 
-        assertThat(cluster.nemesis.availableSteps(false)).contains(Step.REPEATED_APPEND).doesNotContain(Step.RESTARTED_LEADER);
+        assertThat(cluster.nemesis.availableSteps(false))
+                .contains(Step.REPEATED_APPEND)
+                .doesNotContain(Step.RESTARTED_LEADER);
     }
 
     @Test

@@ -146,7 +146,10 @@ final class ScriptedCluster implements RunClock, MessagePath, AutoCloseable {
     }
 
     void propose(long number) {
-        faults.pass(RoutedMessage.of(node("b").to(0xa, MessageType.MsgProp).setIndex(number).build()), this);
+        faults.pass(
+                RoutedMessage.of(
+                        node("b").to(0xa, MessageType.MsgProp).setIndex(number).build()),
+                this);
     }
 
     boolean hasRuleFor(Message message) {

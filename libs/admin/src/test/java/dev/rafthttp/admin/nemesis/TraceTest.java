@@ -35,7 +35,8 @@ class TraceTest {
     /** Returns the lines after the header. */
     private List<String> write() throws IOException {
         Path file = directory.resolve("trace.jsonl");
-        assertThat(trace.write(file, Map.of(), "report", Optional.empty(), true)).hasFileName("trace.html");
+        assertThat(trace.write(file, Map.of(), "report", Optional.empty(), true))
+                .hasFileName("trace.html");
         return Files.readAllLines(file).stream().skip(1).toList();
     }
 
@@ -44,7 +45,8 @@ class TraceTest {
         RoutedMessage dropped = heartbeat();
         RoutedMessage delayed = heartbeat();
         trace.markFault(dropped.message(), "drop");
-        List.of(delayed, heartbeat(), dropped).forEach(routed -> trace.add(new TraceRecord.Sent(1, routed, Optional.empty())));
+        List.of(delayed, heartbeat(), dropped)
+                .forEach(routed -> trace.add(new TraceRecord.Sent(1, routed, Optional.empty())));
         trace.markFault(delayed.message(), "delay");
 
         assertThat(write())

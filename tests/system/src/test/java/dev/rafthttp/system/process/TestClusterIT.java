@@ -119,7 +119,11 @@ class TestClusterIT extends SidecarFixture {
         TestNode candidate = attach(0);
         TestNode voter = attach(1);
         awaitStreams(URI.create(members.get(0).get("sessionUrl").getAsString()));
-        assertThat(candidate.setMembers(TestNode.member(id(1), Member.Status.STATUS_VOTER, URI.create(members.get(1).get("peerUrl").getAsString())))).isEmpty();
+        assertThat(candidate.setMembers(TestNode.member(
+                        id(1),
+                        Member.Status.STATUS_VOTER,
+                        URI.create(members.get(1).get("peerUrl").getAsString()))))
+                .isEmpty();
         String applied = "{\"applied\": [{\"member\": \"b\", \"index\": 1, \"digest\": \"x\"}]}";
         assertThat(call("POST", "/v1/nemesis/applied", applied).statusCode()).isEqualTo(200);
         candidate.send(message(MessageType.MsgVote, 0, 1));
@@ -127,14 +131,21 @@ class TestClusterIT extends SidecarFixture {
         candidate.send(message(MessageType.MsgHeartbeat, 0, 1));
         assertThat(awaitChecked(2).get("violations").toString()).contains("election-quorum");
 
-        Path trace = Path.of(json(call("DELETE", "/v1/cluster", "")).get("trace").getAsString());
+        Path trace =
+                Path.of(json(call("DELETE", "/v1/cluster", "")).get("trace").getAsString());
 
         assertThat(trace).content().contains("\"start\"", "\"voters\"", "\"digest\"", "\"delivered\"");
-        Command.Result complete = Jvm.rafthttp(List.of("check", trace.toString())).run();
+        Command.Result complete =
+                Jvm.rafthttp(List.of("check", trace.toString())).run();
         assertThat(complete.output()).contains("leads term 1 with 1 of the 2 votes");
         assertThat(complete.status()).isEqualTo(3);
-        Files.write(trace, Files.readAllLines(trace).stream().filter(line -> !line.contains("\"delivered\"")).toList());
-        Command.Result incomplete = Jvm.rafthttp(List.of("check", trace.toString())).run();
+        Files.write(
+                trace,
+                Files.readAllLines(trace).stream()
+                        .filter(line -> !line.contains("\"delivered\""))
+                        .toList());
+        Command.Result incomplete =
+                Jvm.rafthttp(List.of("check", trace.toString())).run();
         assertThat(incomplete.output()).contains("the trace is incomplete").doesNotContain("leads term");
         assertThat(incomplete.status()).isEqualTo(4);
     }
