@@ -30,7 +30,8 @@ BUGS = {
     "minority": ("The leader commits without a majority", "raft.py", "[len(matches) // 2]", "[0]"),
     "figure-8": ("The leader commits an earlier term's entry", "raft.py",
                  " and self.storage.term_at(index) == self.storage.term:", ":"),
-    "old-term": ("Messages of earlier terms are accepted", "raft.py", "elif m.term < self.storage.term:", "elif False:"),
+    "old-term": ("Messages of earlier terms are accepted", "raft.py",
+                 "elif m.term < self.storage.term:", "elif False:"),
     "no-step-down": ("The leader ignores later terms", "raft.py",
                      " and not is_pre_vote:", ' and not is_pre_vote and self.role != "leader":'),
     "no-match": ("A follower ignores the previous entry's term", "raft.py",
@@ -68,7 +69,8 @@ def run(bug: str, seed: int) -> tuple[str, int] | None:
             (copy / file).write_text(source.replace(correct, wrong))
         environment = {"RAFTHTTP": str(ROOT / "bin/rafthttp"), **os.environ, "SEED": str(seed),
                        "PYTHONPATH": str(ROOT / "clients/python/src"), "JAVA_OPTS": f"-Djava.io.tmpdir={directory}"}
-        test = subprocess.run([sys.executable, "-m", "unittest"], cwd=copy, env=environment, capture_output=True, text=True)
+        test = subprocess.run([sys.executable, "-m", "unittest"], cwd=copy, env=environment,
+                              capture_output=True, text=True)
     finding = re.search(r"^AssertionError: ([a-z-]+(?= violated)|no recovery)", test.stderr, re.MULTILINE)
     finding = finding or re.search(r"^a (node crashed) with ", test.stderr, re.MULTILINE)
     # An inconclusive run fails the test, but has not found the bug.

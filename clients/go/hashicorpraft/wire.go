@@ -45,7 +45,9 @@ const uncheckedMark = "Unchecked"
 
 var responseKinds = map[uint64]uint64{
 	msgApp: msgAppResp, msgSnap: msgAppResp, msgHeartbeat: msgHeartbeatResp, msgVote: msgVoteResp,
-	msgPreVote: msgPreVoteResp, msgTimeoutNow: msgTransferLeader, // raftpb has no response to it, and this type is otherwise unused.
+	msgPreVote: msgPreVoteResp,
+	// raftpb has no response to it, and this type is otherwise unused.
+	msgTimeoutNow: msgTransferLeader,
 }
 
 // newRequest returns an empty request for a message type, or nil for the type of a response.

@@ -79,7 +79,8 @@ func Start(t testing.TB, names ...string) *Cluster {
 	t.Cleanup(c.close)
 	for _, m := range started.Members {
 		peer := sidecar.Peer{ID: c.parseID(m.ID), Name: m.Name, URLs: []string{m.PeerURL}}
-		c.Members = append(c.Members, Member{peer, sidecar.Config{URL: m.SessionURL, Member: peer.ID, Cluster: c.parseID(started.Cluster)}})
+		config := sidecar.Config{URL: m.SessionURL, Member: peer.ID, Cluster: c.parseID(started.Cluster)}
+		c.Members = append(c.Members, Member{peer, config})
 	}
 	return c
 }

@@ -140,7 +140,9 @@ func TestRejectedReportFails(t *testing.T) {
 
 func TestRunWithoutNodesFails(t *testing.T) {
 	t.Setenv("JAVA_OPTS", "-Djava.io.tmpdir="+t.TempDir())
-	expectFailure(t, "inconclusive", func(t testing.TB) { Start(t, "a", "b").RunNemesis(Nemesis{Timeout: time.Millisecond}) })
+	expectFailure(t, "inconclusive", func(t testing.TB) {
+		Start(t, "a", "b").RunNemesis(Nemesis{Timeout: time.Millisecond})
+	})
 }
 
 func TestInvalidRuleFails(t *testing.T) {

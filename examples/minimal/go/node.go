@@ -1,4 +1,5 @@
-// A minimal node that exchanges heartbeats through a rafthttp sidecar. For a node that runs Raft, see examples/etcd-raft.
+// A minimal node that exchanges heartbeats through a rafthttp sidecar. For a node that runs Raft, see
+// examples/etcd-raft.
 //
 //	go run . [-node http://127.0.0.1:2381] [-beats N]
 //
@@ -50,7 +51,8 @@ func main() {
 		time.Sleep(time.Second)
 	}
 	in := make(inbox)
-	client, err := etcdraft.Start(sidecar.Config{URL: *url, Member: uint64(status.Member), Cluster: uint64(status.Cluster)}, in)
+	config := sidecar.Config{URL: *url, Member: uint64(status.Member), Cluster: uint64(status.Cluster)}
+	client, err := etcdraft.Start(config, in)
 	if err != nil {
 		log.Fatal(err)
 	}

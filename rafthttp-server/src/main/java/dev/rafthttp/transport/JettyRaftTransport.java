@@ -231,8 +231,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
 
         /**
          * Sets the policy for accepting unknown senders as remotes. By default, every sender is accepted unless it was
-         * passed to {@code removePeer}. The transport accepts at most 16 such remotes, and removes a remote within a minute after it
-         * becomes idle.
+         * passed to {@code removePeer}. The transport accepts at most 16 such remotes, and removes a remote within a
+         * minute after it becomes idle.
          */
         public Builder remotePolicy(RemotePolicy policy) {
             remotePolicy = requireNonNull(policy, "policy");
@@ -294,8 +294,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * including any time spent retrying. There is no limit on the total duration of a transfer. Defaults to 30 s.
          *
          * <p>The sender waits up to 20 times as long while the receiver reports that it is syncing the snapshot to
-         * disk. It then waits for the receiver's Raft node without a limit, unless the receiver fails to confirm for this
-         * long that the node holds the snapshot.
+         * disk. It then waits for the receiver's Raft node without a limit, unless the receiver fails to confirm for
+         * this long that the node holds the snapshot.
          *
          * <p>The receiver closes an upload that has been idle for this timeout. It keeps the partial file for up to an
          * hour, so that the sender can resume the upload.
@@ -458,9 +458,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Gives this transport a memory budget of its own. The budget covers all queued messages, messages being written
-         * or decoded, and buffers. By default, all transports in the JVM share one budget: half the maximum heap size,
-         * or less for heaps below 128 MiB.
+         * Gives this transport a memory budget of its own. The budget covers all queued messages, messages being
+         * written or decoded, and buffers. By default, all transports in the JVM share one budget: half the maximum
+         * heap size, or less for heaps below 128 MiB.
          *
          * @param bytes from 1 MiB to the size of the default budget
          */

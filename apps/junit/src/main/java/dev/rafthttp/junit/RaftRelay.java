@@ -141,8 +141,8 @@ public final class RaftRelay extends RaftNetwork implements BeforeAllCallback, A
     /**
      * Starts an {@code etcd} process for a member. The process is stopped after all tests in the class have run.
      *
-     * @param directory the directory for the member's data and its log, {@code NAME.log}. Reuse it to restart the member
-     *     with its existing data
+     * @param directory the directory for the member's data and its log, {@code NAME.log}. Reuse it to restart the
+     *     member with its existing data
      * @param options additional etcd options, such as {@code --heartbeat-interval=500}
      * @return the process, which the test may kill
      * @throws IOException if {@code etcd} is not on the {@code PATH}

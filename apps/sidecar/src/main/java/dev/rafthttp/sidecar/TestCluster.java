@@ -52,9 +52,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The sidecars of a whole cluster in one process, on free loopback ports. They share one tap, set of fault rules, safety
- * checker and nemesis, and a further port shows their combined status. Must be started once and closed by the same
- * thread.
+ * The sidecars of a whole cluster in one process, on free loopback ports. They share one tap, set of fault rules,
+ * safety checker and nemesis, and a further port shows their combined status. Must be started once and closed by the
+ * same thread.
  */
 public final class TestCluster implements AutoCloseable {
     /** {@code DELETE} responds with the {@linkplain #finish verdict}, and then stops the cluster. */

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 
 /**
  * Checks whether each vote, acknowledgement and commit was justified by what its sender had received. This finds a bug
- * where it happens, whereas the {@link SafetyChecker} has to wait for two messages that contradict each other. The rules
- * are the {@linkplain SafetyProperty#needsHistory properties that need a history}.
+ * where it happens, whereas the {@link SafetyChecker} has to wait for two messages that contradict each other. The
+ * rules are the {@linkplain SafetyProperty#needsHistory properties that need a history}.
  *
  * <p>The history must be complete, and in causal order:
  *

@@ -20,8 +20,8 @@ import java.util.function.Consumer;
  * between two such facts. No rule depends on the timing, order or absence of messages, so loss, delay, duplication and
  * reordering cannot cause false positives. Memory is bounded, and evicting facts can only cause false negatives.
  *
- * <p>A message whose {@code context} ends with {@code Unchecked} is only counted. An adapter marks a message that way if
- * its Raft library has sent it under a term that it does not belong to.
+ * <p>A message whose {@code context} ends with {@code Unchecked} is only counted. An adapter marks a message that way
+ * if its Raft library has sent it under a term that it does not belong to.
  *
  * <p>Pass messages exactly as they were sent, before any modification. Thread-safe.
  */
@@ -141,8 +141,8 @@ public final class SafetyChecker {
 
     /**
      * Records that a member may have restarted. Its earlier vote requests then count as votes only in the terms that it
-     * leads, because a candidate may request votes before it has stored its own, as hashicorp/raft does. In groups, this
-     * applies to the replicas that have the member's ID.
+     * leads, because a candidate may request votes before it has stored its own, as hashicorp/raft does. In groups,
+     * this applies to the replicas that have the member's ID.
      */
     public synchronized void restarted(MemberId member) {
         single.restarted(member.value());

@@ -64,7 +64,9 @@ final class Term {
         }
     }
 
-    /** Forgets a candidate's vote for itself, unless it has led the term. If it does so later, the vote counts again. */
+    /**
+     * Forgets a candidate's vote for itself, unless it has led the term. If it does so later, the vote counts again.
+     */
     void forgetCandidacy(long member) {
         Vote vote = votes.get(member);
         if (vote != null && vote.candidate == member && (leader == null || leader.from() != member)) {

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A run that a test has started over HTTP. Thread-safe.
  *
- * <p>One request of the test is pending while the run proceeds. Its response is either the verdict, or a command to kill
- * or start nodes, after which the run waits for the test's next request. A helper thus needs no server and no thread of
- * its own. Closing the connection of a pending request cancels the run.
+ * <p>One request of the test is pending while the run proceeds. Its response is either the verdict, or a command to
+ * kill or start nodes, after which the run waits for the test's next request. A helper thus needs no server and no
+ * thread of its own. Closing the connection of a pending request cancels the run.
  */
 final class RemoteRun implements NodeControl {
     private static final long POLL_MILLIS = 50;

@@ -17,8 +17,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * A line of a trace. The tap records only sent messages. The nemesis adds what it did to them, and in a test cluster the
- * rest of the members' history.
+ * A line of a trace. The tap records only sent messages. The nemesis adds what it did to them, and in a test cluster
+ * the rest of the members' history.
  */
 public sealed interface TraceRecord {
     /** Returns the line, without a line break. */
