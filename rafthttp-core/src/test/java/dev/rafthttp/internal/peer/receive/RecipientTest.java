@@ -32,7 +32,7 @@ class RecipientTest {
 
     private void propose(Recipient recipient, long group, long number) {
         Envelope envelope = new Envelope(PeerHarness.ID, group, TestMessages.fromPeer(TestMessages.proposal(number)));
-        var unused = PeerParts.inbox(peer)
+        PeerParts.inbox(peer)
                 .take(recipient, group == Envelope.NO_GROUP ? Lane.MESSAGE : Lane.MSGAPP, envelope);
     }
 
