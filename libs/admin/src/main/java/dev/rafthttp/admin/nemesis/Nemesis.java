@@ -226,6 +226,7 @@ public final class Nemesis {
         String summary =
                 "passed: " + LogText.count(run.elections(), "election") + ", " + LogText.count(run.commits(), "commit")
                         + ", " + LogText.count(checkedSince(checkedBefore), "message") + " checked"
+                        + (run.missedGoals() == 0 ? "" : ", " + LogText.count(run.missedGoals(), "goal") + " missed")
                         + roster.remarks().stream().map(", "::concat).collect(Collectors.joining());
         return new Verdict(Outcome.PASSED, report(summary), seed, steps, Optional.empty());
     }

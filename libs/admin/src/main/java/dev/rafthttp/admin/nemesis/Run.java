@@ -46,7 +46,7 @@ final class Run {
     private SplittableRandom random = new SplittableRandom(0);
     private Step step = Step.ISOLATED_LEADER;
     private boolean hasMissedGoal;
-    private boolean hasReachedAnyGoal;
+    private int missedGoals;
 
     /** The leader at the start of the step. */
     private @Nullable Leader initial;
@@ -110,7 +110,7 @@ final class Run {
             heal();
             startKilledNodes();
         }
-        if (!hasReachedAnyGoal) {
+        if (missedGoals == options.steps().size()) {
             throw RunFailure.inconclusive("no step reached its goal");
         }
     }
@@ -137,7 +137,7 @@ final class Run {
         hasMissedGoal = false;
         long misnumberedBefore = view.misnumberedAppends();
         step.apply(this);
-        hasReachedAnyGoal |= !hasMissedGoal;
+        missedGoals += hasMissedGoal ? 1 : 0;
         recover("after step " + log.size());
         if (view.misnumberedAppends() > misnumberedBefore) {
             throw RunFailure.inconclusive("the checker cannot read some of the entries; " + Recovery.ENTRY_RULE);
@@ -153,6 +153,11 @@ final class Run {
     /** Returns the number of entries that were committed since the first step began. */
     long commits() {
         return view.commits() - commitsBefore;
+    }
+
+    /** Returns the number of steps that did not reach their goal. */
+    int missedGoals() {
+        return missedGoals;
     }
 
     /** Returns one line for each step that has begun. */

@@ -258,7 +258,7 @@ public enum Step {
             run.awaitNewLeader(0.5);
         }
 
-        /** Returns one of the captured votes that together would elect a candidate. */
+        // Returns one of the captured votes that together would elect a candidate.
         private Optional<RoutedMessage> winningVote(Run run) {
             return run.captured().stream()
                     .collect(Collectors.groupingBy(
@@ -301,7 +301,7 @@ public enum Step {
             run.goal(run.awaitMessage(from(follower).and(revealsLog), ELECTION).isPresent(), "it did not campaign");
         }
 
-        /** Returns an append after which the follower has acknowledged further entries. */
+        // Returns an append after which the follower has acknowledged further entries.
         private Optional<RoutedMessage> awaitOutdatedAppend(Run run, MemberId follower) throws RunFailure {
             Predicate<RoutedMessage> isOutdated =
                     append -> run.currentLeader().matched().getOrDefault(follower, 0L) > lastIndex(append);
@@ -329,7 +329,7 @@ public enum Step {
 
     /** A leader wins the next term too, and replicates entries of the earlier one, as in figure 8 of the Raft paper. */
     REELECTED_LEADER {
-        /** Twice what many libraries send in one message. */
+        // Twice what many libraries send in one message.
         private static final int BACKLOG = 128;
 
         @Override
@@ -400,7 +400,7 @@ public enum Step {
                     "it did not respond to the second request");
         }
 
-        /** Returns the requests of two candidates that the voter may each grant, or none. */
+        // Returns the requests of two candidates that the voter may each grant, or none.
         private List<RoutedMessage> collectRivalRequests(Run run, MemberId voter) throws RunFailure {
             MemberId leader = run.leader();
             MemberId rival = run.others(leader, voter).stream().findFirst().orElse(null);
@@ -443,15 +443,20 @@ public enum Step {
                 byTerm.computeIfAbsent(request.message().getTerm(), any -> new TreeMap<>())
                         .put(request.from(), request);
             }
-            return byTerm.values().stream()
-                    .takeWhile(bySender -> !bySender.containsKey(voter.value()))
+            // A voter that campaigns may begin one more term before the request arrives.
+            long votersTerm = run.captured().stream()
+                    .filter(from(voter))
+                    .mapToLong(request -> request.message().getTerm() + 1)
+                    .max()
+                    .orElse(0);
+            return byTerm.headMap(votersTerm).values().stream()
                     .filter(bySender -> bySender.size() == 2)
                     .findFirst()
                     .map(bySender -> List.copyOf(bySender.values()))
                     .orElse(List.of());
         }
 
-        /** Repeats a request until it has a response, because a member may ignore it for an election timeout. */
+        // Repeats a request until it has a response, because a member may ignore it for an election timeout.
         private boolean requestVote(Run run, RoutedMessage request, Predicate<RoutedMessage> response)
                 throws RunFailure {
             run.capture(response.and(each -> each.from() == request.to() && each.to() == request.from()));

@@ -146,6 +146,7 @@ class NemesisTest {
 
         assertPasses(verdict);
         assertThat(verdict.steps().get(0)).contains("deposed-leader", "[goal not reached: no successor committed]");
+        assertThat(verdict.report()).contains("1 goal missed");
         assertThat(verdict.steps().get(1)).contains("lagging-follower").doesNotContain("goal");
     }
 

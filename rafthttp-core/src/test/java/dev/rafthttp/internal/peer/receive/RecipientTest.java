@@ -32,8 +32,7 @@ class RecipientTest {
 
     private void propose(Recipient recipient, long group, long number) {
         Envelope envelope = new Envelope(PeerHarness.ID, group, TestMessages.fromPeer(TestMessages.proposal(number)));
-        PeerParts.inbox(peer)
-                .take(recipient, group == Envelope.NO_GROUP ? Lane.MESSAGE : Lane.MSGAPP, envelope);
+        PeerParts.inbox(peer).take(recipient, group == Envelope.NO_GROUP ? Lane.MESSAGE : Lane.MSGAPP, envelope);
     }
 
     @Test

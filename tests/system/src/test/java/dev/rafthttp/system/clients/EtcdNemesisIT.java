@@ -43,7 +43,7 @@ class EtcdNemesisIT {
                     .POST(BodyPublishers.ofString("{\"key\": \"aw==\", \"value\": \"dg==\"}"))
                     .timeout(Duration.ofSeconds(2))
                     .build();
-            var unused = http.sendAsync(put, BodyHandlers.discarding());
+            http.sendAsync(put, BodyHandlers.discarding());
         });
 
         // They must not write to the directory while it is deleted.

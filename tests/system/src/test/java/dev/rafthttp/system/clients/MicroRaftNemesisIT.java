@@ -33,7 +33,7 @@ class MicroRaftNemesisIT {
             nodes.forEach(KvNode::start);
 
             EtcdNemesisIT.runWhileWriting(RELAY, nodes, node -> {
-                var unused = node.put("key", ByteString.copyFromUtf8("value"));
+                node.put("key", ByteString.copyFromUtf8("value"));
             });
         } finally {
             nodes.forEach(KvNode::close);
