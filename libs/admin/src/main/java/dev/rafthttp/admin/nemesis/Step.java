@@ -288,14 +288,12 @@ public enum Step {
                     run.awaitLeader(leader -> leader.commit() > lastIndex(append), ELECTION),
                     "no later entry was committed");
             run.isolate(
-                    run.leader(),
-                    dropReplication().to(follower),
-                    drop(MsgVote, MsgPreVote).from(follower));
+                    run.leader(), dropReplication().to(follower), drop(MsgVote).from(follower));
             // Let the appends in flight arrive first.
             run.pause(0.25);
             run.deliver(append);
-            // A pre-vote for the next term may predate the acknowledgements, so it proves nothing about the log. The
-            // others hold an election, which raises the follower's term.
+            // A pre-vote for the next term may predate the acknowledgements, so it proves nothing about the log. Without
+            // the leader, the follower soon reaches a later term.
             long term = append.message().getTerm();
             Predicate<RoutedMessage> revealsLog = is(MsgVote).or(is(MsgPreVote).and(after(term + 1)));
             run.goal(run.awaitMessage(from(follower).and(revealsLog), ELECTION).isPresent(), "it did not campaign");
