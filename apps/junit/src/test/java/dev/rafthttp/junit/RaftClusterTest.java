@@ -52,6 +52,17 @@ class RaftClusterTest {
     }
 
     @Test
+    @ExpectedErrors("state-machine-safety violated")
+    void shouldFailOnCloseWhenMembersApplyDifferentEntries() {
+        cluster.reportApplied("a", 7, "one");
+        cluster.reportApplied("db2", 7, "other");
+
+        assertThatThrownBy(cluster::close)
+                .hasMessageContaining("members a and db2 applied entry 7 with different digests")
+                .satisfies(RaftClusterTest::deleteEvidence);
+    }
+
+    @Test
     void shouldFailRunWhenNoNodeIsRunning() {
         cluster.setTimeout(Duration.ofMillis(1));
 
