@@ -9,7 +9,8 @@ COPY clients/go clients/go
 COPY examples/etcd-raft examples/etcd-raft
 COPY tests/bench/peers/etcd-raft tests/bench/peers/etcd-raft
 RUN [ -x /usr/local/bin/raft-node ] \
-    || CGO_ENABLED=0 go build -C examples/etcd-raft -modfile=../../tests/bench/peers/etcd-raft/store.mod -o /usr/local/bin/raft-node .
+    || CGO_ENABLED=0 go build -C examples/etcd-raft -modfile=../../tests/bench/peers/etcd-raft/store.mod \
+        -o /usr/local/bin/raft-node .
 
 FROM ${BASE_IMAGE}
 COPY --from=build /usr/local/bin/raft-node /usr/local/bin/raft-node

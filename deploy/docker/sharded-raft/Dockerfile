@@ -7,7 +7,8 @@ FROM ${BUILD_IMAGE} AS build
 WORKDIR /sources
 COPY clients/go clients/go
 COPY examples/etcd-raft examples/etcd-raft
-RUN [ -x /usr/local/bin/raft-node ] || CGO_ENABLED=0 go build -C examples/etcd-raft -o /usr/local/bin/raft-node ./sharded
+RUN [ -x /usr/local/bin/raft-node ] \
+    || CGO_ENABLED=0 go build -C examples/etcd-raft -o /usr/local/bin/raft-node ./sharded
 
 FROM ${BASE_IMAGE}
 COPY --from=build /usr/local/bin/raft-node /usr/local/bin/raft-node

@@ -52,7 +52,10 @@ final class ActiveRule {
         }
 
         synchronized long reserve(long nowNanos, long neededNanos) {
-            freeNanos = (freeNanos - nowNanos > 0 ? freeNanos : nowNanos) + neededNanos;
+            if (freeNanos - nowNanos < 0) {
+                freeNanos = nowNanos;
+            }
+            freeNanos += neededNanos;
             return freeNanos - nowNanos;
         }
     }

@@ -292,7 +292,8 @@ public enum Step {
             // Let the appends in flight arrive first.
             run.pause(0.25);
             run.deliver(append);
-            // A pre-vote for the next term may predate the acknowledgements, so it proves nothing about the log. Without
+            // A pre-vote for the next term may predate the acknowledgements, so it proves nothing about the log.
+            // Without
             // the leader, the follower soon reaches a later term.
             long term = append.message().getTerm();
             Predicate<RoutedMessage> revealsLog = is(MsgVote).or(is(MsgPreVote).and(after(term + 1)));

@@ -18,6 +18,7 @@ import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.SidecarLauncher;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.net.URI;
@@ -138,14 +139,11 @@ class EnableTlsIT extends SidecarFixture {
         }
 
         void start(Step step, String dialect) throws IOException {
-            List<String> arguments = new ArrayList<>(List.of(
-                    "sidecar",
-                    "--member-id=" + id,
-                    "--cluster-id=cafe",
-                    "--peer-dialect=" + dialect,
-                    "--listen-node=" + api,
-                    "--snapshot-dir=" + directory.resolve("snapshots-" + id),
-                    "--listen-peer-urls=" + url(step.listen)));
+            List<String> arguments = new ArrayList<>(SidecarLauncher.member(String.valueOf(id), "cafe")
+                    .listenNode(api)
+                    .snapshotDir(directory.resolve("snapshots-" + id))
+                    .options("--peer-dialect=" + dialect, "--listen-peer-urls=" + url(step.listen))
+                    .arguments());
             for (Member member : members) {
                 arguments.add("--peer=" + member.id + "="
                         + Stream.of(step.dial.split(",", -1)).map(member::url).collect(Collectors.joining(",")));
