@@ -45,6 +45,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -73,13 +74,9 @@ class StreamWriterStressIT {
     private final SystemScheduler scheduler = new SystemScheduler("stress-scheduler");
     private final CountingStats stats = new CountingStats(scheduler);
     private final PeerEnvironment environment = PeerFixture.environment(scheduler, threads);
-    private final StreamWriter writer = new StreamWriter(
-            StreamType.MESSAGE,
-            true,
-            environment,
-            new Mailbox(environment.writeScheduler()::executeUrgent),
-            stats.path,
-            null);
+    private final Mailbox mailbox = new Mailbox(environment.writeScheduler()::executeUrgent);
+    private final StreamWriter writer =
+            new StreamWriter(StreamType.MESSAGE, true, environment, mailbox, stats.path, null);
 
     @AfterEach
     void stop() {
@@ -122,6 +119,8 @@ class StreamWriterStressIT {
         attach(new RandomSink(seeds.split(), 0));
         await().atMost(TIMEOUT).until(() -> writer.status().queuedMessages() == 0);
         writer.close(new PeerUnreachableException("test finished"));
+        // An earlier fault also leaves the lane unusable and empty, while the events for its drops are still to come.
+        CompletableFuture.runAsync(() -> {}, mailbox::execute).get();
         await().atMost(TIMEOUT).until(() -> !writer.isUsable() && isSettled());
 
         stats.assertEveryMessageAccountedFor(SENDERS * MESSAGES_PER_SENDER);
