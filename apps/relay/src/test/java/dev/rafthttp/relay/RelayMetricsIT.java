@@ -1,6 +1,7 @@
 package dev.rafthttp.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.Relays;
@@ -38,6 +39,6 @@ class RelayMetricsIT extends RelayFixture {
                         "etcd_network_active_peers{Local=\"b\",Remote=\"a\"} 0.0");
 
         relay.membership().remove(Relays.B);
-        assertThat(metrics()).doesNotContain("\"b\"");
+        await().untilAsserted(() -> assertThat(metrics()).doesNotContain("\"b\""));
     }
 }

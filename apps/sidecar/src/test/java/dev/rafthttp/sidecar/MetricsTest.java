@@ -83,13 +83,17 @@ class MetricsTest extends SidecarPair {
     @Test
     void shouldRemoveMetricsWhenPeerIsRemoved() throws Exception {
         a();
-        b();
+        Sidecar b = b();
         awaitStreams();
+        awaitStreams(nodeB);
         assertThat(metrics(nodeA)).contains("\"b\"");
+        // A running member would dial again, and have metrics as a remote.
+        b.close();
 
         sender().setMembers();
 
-        assertThat(metrics(nodeA)).doesNotContain("\"b\"");
+        await().atMost(AWAIT_TIMEOUT)
+                .untilAsserted(() -> assertThat(metrics(nodeA)).doesNotContain("\"b\""));
     }
 
     @Test
