@@ -82,7 +82,8 @@ class DeadPeerIT {
                 what, TimeUnit.NANOSECONDS.toMillis(sender.unreachableAtNanos.element() - start));
         await().atMost(1, TimeUnit.MINUTES)
                 .until(() -> !sender.isAttached(PEER, Lane.MSGAPP) && !sender.isAttached(PEER, Lane.MESSAGE));
-        assertThat(sender.transport().activeSince(PEER)).isEmpty();
+        await().untilAsserted(
+                        () -> assertThat(sender.transport().activeSince(PEER)).isEmpty());
         long heapBefore = usedHeap();
         for (long index = 1; index <= FLOOD; index++) {
             sender.transport().send(msgApp(index, ByteString.copyFrom(new byte[1 << 10])));

@@ -101,6 +101,7 @@ class MemberIdentityIT {
         one.transport().addPeer(two.id(), List.of(at("localhost", two)), dialect);
         two.transport().addPeer(one.id(), List.of(one.url()), dialect);
         await().atMost(TIMEOUT).until(() -> areAttached(one, two) && areAttached(two, one));
+        await().atMost(TIMEOUT).until(() -> one.statusOf(two.id()).activeSince().isPresent());
         Instant since = one.statusOf(two.id()).activeSince().orElseThrow();
         byte[] heartbeat = TestMember.message(MessageType.MsgHeartbeat, 2, 1, 7).toByteArray();
         byte[] snapshot = TestMember.message(MessageType.MsgSnap, 2, 1, 7).toByteArray();

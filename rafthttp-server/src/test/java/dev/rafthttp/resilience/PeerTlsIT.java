@@ -251,6 +251,7 @@ class PeerTlsIT {
         one.transport().addPeer(two.id(), List.of(two.url()));
         two.transport().addPeer(one.id(), List.of(one.url()));
         await().atMost(TIMEOUT).until(() -> areAttached(one, two) && areAttached(two, one));
+        await().atMost(TIMEOUT).until(() -> one.statusOf(two.id()).activeSince().isPresent());
         Instant since = one.statusOf(two.id()).activeSince().orElseThrow();
         one.transport().addPeer(three.id(), List.of(three.url()));
         three.transport().addPeer(one.id(), List.of(one.url()));

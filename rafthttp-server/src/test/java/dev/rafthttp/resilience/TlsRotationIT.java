@@ -97,6 +97,7 @@ class TlsRotationIT {
         one.addPeer(two, two.url());
         two.addPeer(one, one.url());
         await().atMost(TIMEOUT).until(() -> areAttached(one, two) && areAttached(two, one));
+        await().atMost(TIMEOUT).until(() -> one.statusOf(two.id()).activeSince().isPresent());
     }
 
     private static void replace(Path file, String content) throws IOException {

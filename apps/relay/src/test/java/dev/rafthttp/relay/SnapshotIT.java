@@ -145,8 +145,8 @@ class SnapshotIT extends RelayFixture {
 
             assertThat(second.isClosedByPeer()).isTrue();
         }
-        assertThat(counts().types())
-                .containsEntry(MessageType.MsgSnap, new DirectionCounts.TypeCounts(2, 0, Map.of("unreachable", 2L)));
+        await().untilAsserted(() -> assertThat(counts().types())
+                .containsEntry(MessageType.MsgSnap, new DirectionCounts.TypeCounts(2, 0, Map.of("unreachable", 2L))));
     }
 
     @Test

@@ -75,7 +75,7 @@ class HttpPosterIT {
         assertThat(lane(manager, Lane.PIPELINE).sent()).isEqualTo(1);
         assertThat(lane(manager, Lane.PIPELINE).inDoubt()).isZero();
         assertThat(lane(manager, Lane.PIPELINE).dropped()).isEmpty();
-        assertThat(manager.activeSince(REMOTE)).isPresent();
+        await().untilAsserted(() -> assertThat(manager.activeSince(REMOTE)).isPresent());
         assertThat(peer.requests(POST))
                 .singleElement()
                 .satisfies(headers -> assertThat(headers.knownFields())
@@ -118,7 +118,7 @@ class HttpPosterIT {
         mayRespond.release(4 + 64);
         await().until(() -> lane(manager, Lane.PIPELINE).delivered() == 4 + 64);
         assertThat(maxInFlight).hasValue(4);
-        assertThat(reports.unreachable()).contains(REMOTE);
+        await().untilAsserted(() -> assertThat(reports.unreachable()).contains(REMOTE));
     }
 
     @Test
@@ -158,8 +158,8 @@ class HttpPosterIT {
         await().until(() -> lane(manager, Lane.PIPELINE).dropped().equals(Map.of(DropReason.UNREACHABLE, 1L)));
         assertThat(lane(manager, Lane.PIPELINE).sent()).isZero();
         assertThat(lane(manager, Lane.PIPELINE).inDoubt()).isZero();
+        await().untilAsserted(() -> assertThat(reports.unreachable()).contains(REMOTE));
         assertOnly(SnapshotStatus.FAILURE);
-        assertThat(reports.unreachable()).contains(REMOTE);
     }
 
     /**

@@ -153,7 +153,7 @@ class PeerManagerTest {
         manager.addPeer(REMOTE, List.of(peer.url()));
 
         awaitAttached();
-        assertThat(manager.activePeers()).isEqualTo(1);
+        await().untilAsserted(() -> assertThat(manager.activePeers()).isEqualTo(1));
         assertThat(manager.activeSince(REMOTE)).isPresent();
         assertThat(manager.activeSince(OTHER)).isEmpty();
         assertThat(manager.peers().find(REMOTE)).isPresent();

@@ -274,7 +274,9 @@ class PullStreamTest {
 
         message.end();
         await().until(() -> peer.requests(PULL_MESSAGE).size() > 1);
-        assertThat(manager.activeSince(REMOTE)).as("one stream is still open").isPresent();
+        await().untilAsserted(() -> assertThat(manager.activeSince(REMOTE))
+                .as("one stream is still open")
+                .isPresent());
         msgApp.end();
 
         await().until(() -> manager.activeSince(REMOTE).isEmpty());

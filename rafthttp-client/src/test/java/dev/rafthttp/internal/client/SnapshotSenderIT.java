@@ -314,8 +314,8 @@ class SnapshotSenderIT {
             assertThat(snapshotData.isClosed()).isTrue();
         }
         await().until(() -> reports.removals().size() == (type.equals(RemovedMemberException.class) ? 1 : 0));
+        await().untilAsserted(() -> assertThat(reports.unreachable()).contains(REMOTE));
         expectReported(SnapshotStatus.FAILURE, SnapshotStatus.FAILURE);
-        assertThat(reports.unreachable()).contains(REMOTE);
     }
 
     @Test
