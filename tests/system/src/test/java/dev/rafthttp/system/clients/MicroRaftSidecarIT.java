@@ -170,12 +170,15 @@ class MicroRaftSidecarIT extends SidecarFixture {
     @Tag("nodes")
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void shouldSurviveEachFaultOnEachMessageType() throws Exception {
-        RaftConfig config = RaftConfig.newBuilder()
-                .setLeaderHeartbeatPeriodSecs(1)
-                .setLeaderHeartbeatTimeoutSecs(2)
-                .setCommitCountToTakeSnapshot(10)
-                .build();
         for (int id = 1; id <= 3; id++) {
+            // MicroRaft varies an election timeout by only 100 ms. With equal timeouts and vote requests that are
+            // delayed for longer than that, two candidates can split the vote for minutes.
+            RaftConfig config = RaftConfig.newBuilder()
+                    .setLeaderElectionTimeoutMillis(600 + 400L * id)
+                    .setLeaderHeartbeatPeriodSecs(1)
+                    .setLeaderHeartbeatTimeoutSecs(2)
+                    .setCommitCountToTakeSnapshot(10)
+                    .build();
             start(id, 3, config, true);
         }
 
