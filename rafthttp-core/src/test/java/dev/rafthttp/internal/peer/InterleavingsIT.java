@@ -81,6 +81,7 @@ class InterleavingsIT {
         queue.offer(new QueuedMessage(FIRST));
         queue.put(new QueuedMessage(SECOND));
         drain(queue, new ArrayList<>());
+        new Flusher(new Mailbox(Runnable::run), () -> false).signal();
     }
 
     @Test
