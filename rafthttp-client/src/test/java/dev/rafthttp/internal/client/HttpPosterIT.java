@@ -107,12 +107,14 @@ class HttpPosterIT {
         });
         start(config(), peer.url());
 
-        manager.sendAll(IntStream.range(0, 4 + 64 + 10)
+        // Another thread may be running the mailbox, so the first posts need not leave the queue during send.
+        IntStream.range(0, 4).mapToObj(Transports::heartbeat).forEach(manager::send);
+        await().until(() -> inFlight.get() == 4);
+        manager.sendAll(IntStream.range(4, 4 + 64 + 10)
                 .mapToObj(Transports::heartbeat)
                 .map(Envelope::of)
                 .toList());
 
-        await().until(() -> inFlight.get() == 4);
         assertThat(lane(manager, Lane.PIPELINE).queuedMessages()).isEqualTo(64);
         assertThat(lane(manager, Lane.PIPELINE).dropped()).isEqualTo(Map.of(DropReason.NO_ROUTE, 10L));
         mayRespond.release(4 + 64);
