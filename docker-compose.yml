@@ -9,7 +9,7 @@
 
 x-sidecar: &sidecar
   image: rafthttp
-  build: .
+  pull_policy: never
   command: sidecar
   networks: [peers]
 
@@ -24,9 +24,7 @@ x-sidecar-environment: &sidecar-environment
 
 x-node: &node
   image: rafthttp-kvstore
-  build:
-    context: .
-    dockerfile: deploy/docker/kvstore/Dockerfile
+  pull_policy: never
   command: node
   networks: [clients]
 
@@ -38,9 +36,11 @@ x-node-environment: &node-environment
   RAFTHTTP_KV_URLS: a=http://127.0.0.1:8081,b=http://127.0.0.1:8082,c=http://127.0.0.1:8083
   JAVA_OPTS: ${NODE_JAVA_OPTS:--Xmx256m}
 
+# Only one service builds each image, because Docker fails if parallel builds write the same tag.
 services:
   sidecar-a:
     <<: *sidecar
+    build: .
     environment:
       <<: *sidecar-environment
       RAFTHTTP_NAME: a
@@ -61,6 +61,9 @@ services:
   # depends_on makes Compose stop each node before its sidecar.
   node-a:
     <<: *node
+    build:
+      context: .
+      dockerfile: deploy/docker/kvstore/Dockerfile
     depends_on: [sidecar-a]
     environment:
       <<: *node-environment

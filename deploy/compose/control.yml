@@ -10,9 +10,7 @@
 
 x-node: &node
   image: rafthttp-${RAFT_NODE:-control}-raft
-  build:
-    context: ../..
-    dockerfile: deploy/docker/${RAFT_NODE:-control}-raft/Dockerfile
+  pull_policy: never
   entrypoint:
     - /usr/local/bin/raft-node
     - --cluster=1
@@ -23,9 +21,13 @@ x-node: &node
   # Protect the host from a node that leaks memory.
   mem_limit: 4g
 
+# Only one service builds each image, because Docker fails if parallel builds write the same tag.
 services:
   node-a:
     <<: *node
+    build:
+      context: ../..
+      dockerfile: deploy/docker/${RAFT_NODE:-control}-raft/Dockerfile
     command: --id=a
     extra_hosts: ["peer-a:0.0.0.0"]
     networks:

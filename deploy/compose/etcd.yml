@@ -10,7 +10,7 @@
 
 x-relay: &relay
   image: rafthttp
-  build: ../..
+  pull_policy: never
   command: relay
 
 x-relay-environment: &relay-environment
@@ -22,10 +22,7 @@ x-relay-environment: &relay-environment
 
 x-etcd: &etcd
   image: rafthttp-etcd
-  build:
-    context: ../docker/etcd
-    args:
-      ETCD_VERSION: ${ETCD_VERSION:-3.7.4}
+  pull_policy: never
 
 x-etcd-environment: &etcd-environment
   ETCD_INITIAL_CLUSTER: *frontends
@@ -37,9 +34,11 @@ x-etcd-environment: &etcd-environment
   ETCD_PRE_VOTE: "true"
   ETCD_LOGGER: zap
 
+# Only one service builds each image, because Docker fails if parallel builds write the same tag.
 services:
   relay-a:
     <<: *relay
+    build: ../..
     environment:
       <<: *relay-environment
       RAFTHTTP_LOCAL: a
@@ -76,6 +75,10 @@ services:
   # depends_on makes Compose stop each member before its relay.
   etcd-a:
     <<: *etcd
+    build:
+      context: ../docker/etcd
+      args:
+        ETCD_VERSION: ${ETCD_VERSION:-3.7.4}
     depends_on: [relay-a]
     environment:
       <<: *etcd-environment

@@ -12,7 +12,7 @@
 
 x-sidecar: &sidecar
   image: rafthttp
-  build: ../..
+  pull_policy: never
   command: >-
     sidecar --cluster-id 1 --peer a=http://sidecar-a:2380 --peer b=http://sidecar-b:2380 --peer c=http://sidecar-c:2380
   networks: [peers]
@@ -27,9 +27,7 @@ x-sidecar-environment: &sidecar-environment
 
 x-node: &node
   image: rafthttp-${RAFT_NODE:-go}-raft
-  build:
-    context: ../..
-    dockerfile: deploy/docker/${RAFT_NODE:-go}-raft/Dockerfile
+  pull_policy: never
   entrypoint:
     - /usr/local/bin/raft-node
     - --cluster=1
@@ -41,9 +39,11 @@ x-node: &node
   mem_limit: 4g
   networks: [clients]
 
+# Only one service builds each image, because Docker fails if parallel builds write the same tag.
 services:
   sidecar-a:
     <<: *sidecar
+    build: ../..
     environment:
       <<: *sidecar-environment
       RAFTHTTP_MEMBER_ID: a
@@ -64,6 +64,9 @@ services:
   # depends_on makes Compose stop each node before its sidecar.
   node-a:
     <<: *node
+    build:
+      context: ../..
+      dockerfile: deploy/docker/${RAFT_NODE:-go}-raft/Dockerfile
     depends_on: [sidecar-a]
     command: --id=a
     volumes: ["socket-a:/run/rafthttp", "node-a:/var/lib/raft"]

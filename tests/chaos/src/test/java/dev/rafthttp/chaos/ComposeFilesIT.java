@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.Command;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,8 +49,7 @@ class ComposeFilesIT {
     @ParameterizedTest
     @EnumSource
     void shouldDefineServicesForEachMember(Kind kind) throws Exception {
-        Map<String, Map<String, Object>> file =
-                new Yaml().load(Files.readString(ROOT.resolve(kind.file()), StandardCharsets.UTF_8));
+        Map<String, Map<String, Map<String, Object>>> file = parse(kind);
 
         assertThat(file.get("services").keySet())
                 .isEqualTo(new TreeSet<>(Stream.of("a", "b", "c", "d")
@@ -60,5 +60,23 @@ class ComposeFilesIT {
         assertThat(file)
                 .as("Compose 2 warns about the version key, and Compose 1.29 does not require it")
                 .doesNotContainKey("version");
+    }
+
+    /** With Docker's containerd image store, parallel builds of one tag fail with "image already exists". */
+    @ParameterizedTest
+    @EnumSource
+    void shouldBuildEachImageOnce(Kind kind) throws Exception {
+        var services = parse(kind).get("services").values();
+        Stream<Object> images = services.stream().map(service -> service.get("image"));
+
+        assertThat(services)
+                .filteredOn(service -> service.containsKey("build"))
+                .extracting("image")
+                .containsExactlyInAnyOrderElementsOf(images.distinct().toList());
+        assertThat(services).extracting("pull_policy").containsOnly("never");
+    }
+
+    private static Map<String, Map<String, Map<String, Object>>> parse(Kind kind) throws IOException {
+        return new Yaml().load(Files.readString(ROOT.resolve(kind.file()), StandardCharsets.UTF_8));
     }
 }
