@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.FromNode;
+import dev.rafthttp.session.Member;
 import dev.rafthttp.session.Membership;
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
@@ -34,6 +36,12 @@ class MergingSessionTest extends SidecarPair {
                 b.snapshotQuota(),
                 b.grace(),
                 b.experiment()));
+        TestNode node = startA(merges);
+        awaitStreams();
+        return node;
+    }
+
+    private TestNode startA(boolean merges) throws IOException {
         start(optionsOfA());
         TestNode node = TestNode.attach(
                 NodeSocket.Address.of(nodeA),
@@ -41,7 +49,6 @@ class MergingSessionTest extends SidecarPair {
                         .setMerge(merges)
                         .build());
         running.add(0, node);
-        awaitStreams();
         return node;
     }
 
@@ -94,15 +101,18 @@ class MergingSessionTest extends SidecarPair {
 
     @Test
     void shouldPassPendingMessageOnBeforeMembershipRemovesItsRecipient() throws Exception {
-        TestNode node = connect(true);
-        FromNode alone = FromNode.newBuilder()
-                .setMembership(Membership.newBuilder().setComplete(true))
+        // Member b does not run, because it would redial and be known again, as a remote.
+        TestNode node = startA(true);
+        Member c = TestNode.member(new MemberId(0xc), Member.Status.STATUS_VOTER, peerB);
+        FromNode withoutB = FromNode.newBuilder()
+                .setMembership(Membership.newBuilder().setComplete(true).addMembers(c))
                 .build();
 
-        node.socket().write(frame(append(0)), alone, frame(append(1)));
+        node.socket().write(frame(append(0)), withoutB, frame(append(1)));
 
         node.nextLoss(DropReason.UNKNOWN_PEER);
-        assertThat(get(nodeA.resolve("/metrics")).body())
-                .doesNotContainPattern("rafthttp_dropped_messages_total.*unknown_peer");
+        assertThat(get(nodeA.resolve("/metrics")).body().lines())
+                .as("the transport still knew b when it was given the first message")
+                .contains("rafthttp_unknown_peer_messages_total{local=\"a\"} 0.0");
     }
 }
