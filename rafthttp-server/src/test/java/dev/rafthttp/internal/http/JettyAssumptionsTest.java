@@ -47,6 +47,7 @@ import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.IteratingCallback;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.eclipse.jetty.util.thread.Invocable;
 import org.eclipse.jetty.util.thread.Invocable.InvocationType;
@@ -72,6 +73,34 @@ class JettyAssumptionsTest {
             resource.close();
         }
         server.stop();
+    }
+
+    /** Otherwise a push stream's request never completes, and is not redialed. Fails before Jetty 12.1.10. */
+    @Test
+    void shouldReportAbortThatArrivesWhileWriteCompletes() {
+        IOException reset = new IOException("connection reset");
+        List<Throwable> failures = new ArrayList<>();
+        IteratingCallback sender = new IteratingCallback() {
+            @Override
+            protected Action process() {
+                return Action.SCHEDULED;
+            }
+
+            @Override
+            protected void onSuccess() {
+                abort(reset);
+            }
+
+            @Override
+            protected void onFailure(Throwable cause) {
+                failures.add(cause);
+            }
+        };
+        sender.iterate();
+
+        sender.succeeded();
+
+        assertThat(failures).containsExactly(reset);
     }
 
     @ParameterizedTest
