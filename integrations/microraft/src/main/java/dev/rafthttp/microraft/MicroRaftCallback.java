@@ -76,10 +76,10 @@ public final class MicroRaftCallback implements RaftCallback {
 
     private CompletionStage<Void> process(Message message) throws IOException {
         RaftNode target = node();
-        // Start the ElectionWatch when the first message arrives. Starting it in attach() would create a thread for a
+        // Start the StallWatch when the first message arrives. Starting it in attach() would create a thread for a
         // node that may never be started.
         if (!isWatching.get() && isWatching.compareAndSet(false, true)) {
-            ElectionWatch.start(target);
+            StallWatch.start(target);
         }
         if (message.getType() == MessageType.MsgAppResp && message.getReject()) {
             rejections.handle(message, target);

@@ -17,20 +17,20 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The check runs on the node's executor, the only thread that may access MicroRaft's state.
  */
-final class ElectionWatch {
-    private static final Logger LOG = LoggerFactory.getLogger(ElectionWatch.class);
+final class StallWatch {
+    private static final Logger LOG = LoggerFactory.getLogger(StallWatch.class);
 
     /** The implementation class is required because the interface does not expose pre-vote state. */
     private final RaftNodeImpl raft;
 
-    private ElectionWatch(RaftNodeImpl raft) {
+    private StallWatch(RaftNodeImpl raft) {
         this.raft = raft;
     }
 
     /** Starts checking a node once per heartbeat period until it terminates. May be called from any thread. */
     static void start(RaftNode node) {
         if (node instanceof RaftNodeImpl raft) {
-            new ElectionWatch(raft).schedule();
+            new StallWatch(raft).schedule();
         }
     }
 

@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /** Runs one member of a three-member group and simulates the others. */
-class ElectionWatchIT {
+class StallWatchIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final String GROUP = "group";
     private static final MemberEndpoint ONE = new MemberEndpoint(new MemberId(1));
