@@ -1,9 +1,11 @@
 package dev.rafthttp.microraft;
 
+import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.RaftNodeStatus;
 import io.microraft.RaftRole;
 import io.microraft.impl.RaftNodeImpl;
+import io.microraft.impl.log.SnapshotChunkCollector;
 import io.microraft.impl.state.RaftState;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -11,9 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Works around a MicroRaft 0.7 bug that can prevent elections. If a restarted follower receives a message from the
- * leader of its own term during a pre-vote, MicroRaft never ends the pre-vote, and the follower ignores later leader
- * timeouts. If that follower has the longest log, no other member can be elected either.
+ * Works around MicroRaft 0.7 bugs that stall an election or a snapshot transfer indefinitely.
  *
  * <p>The check runs on the node's executor, the only thread that may access MicroRaft's state.
  */
@@ -22,6 +22,9 @@ final class StallWatch {
 
     /** The implementation class is required because the interface does not expose pre-vote state. */
     private final RaftNodeImpl raft;
+
+    /** The number of snapshot chunks received at the last check, or -1 if no snapshot was being received. */
+    private int receivedChunks = -1;
 
     private StallWatch(RaftNodeImpl raft) {
         this.raft = raft;
@@ -48,6 +51,17 @@ final class StallWatch {
         if (isTerminated()) {
             return;
         }
+        restartStalePreVote();
+        expireChunkRequests();
+        schedule();
+    }
+
+    /**
+     * If a restarted follower receives a message from the leader of its own term during a pre-vote, MicroRaft never
+     * ends the pre-vote, and the follower ignores later leader timeouts. If that follower has the longest log, no other
+     * member can be elected either.
+     */
+    private void restartStalePreVote() {
         RaftState state = raft.state();
         if (state.role() == RaftRole.FOLLOWER
                 && state.leader() != null
@@ -61,7 +75,28 @@ final class StallWatch {
             raft.leader(null);
             raft.runPreVote();
         }
-        schedule();
+    }
+
+    /**
+     * Cancels the requests for snapshot chunks if no chunk has arrived since the last check. The follower repeats them
+     * when the leader next offers its snapshot.
+     *
+     * <p>MicroRaft has a timeout of the same length, but does not start it if a chunk arrives while no leader is known,
+     * and may ignore it after a term change. The follower then never requests that chunk again.
+     */
+    private void expireChunkRequests() {
+        SnapshotChunkCollector transfer = raft.state().snapshotChunkCollector();
+        int previous = receivedChunks;
+        receivedChunks = transfer == null ? -1 : transfer.getChunks().size();
+        if (transfer == null || receivedChunks != previous) {
+            return;
+        }
+        for (RaftEndpoint source : transfer.getSnapshottedMembers()) {
+            // MicroRaft does not expose which chunk it has requested.
+            for (int chunk = 0; chunk < transfer.getChunkCount(); chunk++) {
+                transfer.cancelSnapshotChunkRequest(source, chunk);
+            }
+        }
     }
 
     private boolean isTerminated() {

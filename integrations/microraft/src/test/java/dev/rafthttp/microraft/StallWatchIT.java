@@ -7,10 +7,14 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.ExpectedErrors;
 import io.microraft.RaftConfig;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.model.impl.DefaultRaftModelFactory;
+import io.microraft.model.log.RaftGroupMembersView;
+import io.microraft.model.log.SnapshotChunk;
+import io.microraft.model.message.InstallSnapshotRequest.InstallSnapshotRequestBuilder;
 import io.microraft.statemachine.StateMachine;
 import java.io.IOException;
 import java.time.Duration;
@@ -26,6 +30,13 @@ class StallWatchIT {
     private static final String GROUP = "group";
     private static final MemberEndpoint ONE = new MemberEndpoint(new MemberId(1));
     private static final MemberEndpoint LEADER = new MemberEndpoint(new MemberId(2));
+    private static final List<RaftEndpoint> MEMBERS = List.of(ONE, LEADER, new MemberEndpoint(new MemberId(3)));
+    private static final DefaultRaftModelFactory MODELS = new DefaultRaftModelFactory();
+    private static final RaftGroupMembersView VIEW = MODELS.createRaftGroupMembersViewBuilder()
+            .setMembers(MEMBERS)
+            .setVotingMembers(MEMBERS)
+            .build();
+    private static final MessageType CHUNK_REQUEST = MessageType.MsgAppResp;
     private static final Message HEARTBEAT = Message.newBuilder()
             .setType(MessageType.MsgHeartbeat)
             .setTerm(7)
@@ -34,13 +45,12 @@ class StallWatchIT {
             .build();
 
     private final Queue<MessageType> sent = new ConcurrentLinkedQueue<>();
-    private final RaftpbMapping mapping =
-            new RaftpbMapping(GROUP, new DefaultRaftModelFactory(), OperationCodec.strings());
+    private final RaftpbMapping mapping = new RaftpbMapping(GROUP, MODELS, OperationCodec.strings());
     private final MicroRaftCallback callback = new MicroRaftCallback(ONE.id(), mapping, removed -> {});
     private final RaftNode node = RaftNode.newBuilder()
             .setGroupId(GROUP)
             .setLocalEndpoint(ONE)
-            .setInitialGroupMembers(List.<RaftEndpoint>of(ONE, LEADER, new MemberEndpoint(new MemberId(3))))
+            .setInitialGroupMembers(MEMBERS)
             .setConfig(RaftConfig.newBuilder()
                     .setLeaderHeartbeatPeriodSecs(1)
                     .setLeaderHeartbeatTimeoutSecs(1)
@@ -54,9 +64,37 @@ class StallWatchIT {
         callback.attach(node);
         node.start().join();
         try {
-            sendHeartbeatAndAwaitPreVote();
+            processAndAwaitPreVote(HEARTBEAT);
             // The member is now in the leader's term, so this heartbeat does not end its pre-vote.
-            sendHeartbeatAndAwaitPreVote();
+            processAndAwaitPreVote(HEARTBEAT);
+        } finally {
+            node.terminate().join();
+        }
+    }
+
+    @Test
+    @ExpectedErrors("got a failure in InstallSnapshotRequestHandler")
+    void shouldResumeSnapshotTransferWhenChunkArrivesWithoutLeader() throws IOException {
+        SnapshotChunk first = MODELS.createSnapshotChunkBuilder()
+                .setTerm(7)
+                .setIndex(100)
+                .setOperation("state")
+                .setSnapshotChunkIndex(0)
+                .setSnapshotChunkCount(2)
+                .setGroupMembersView(VIEW)
+                .build();
+        callback.attach(node);
+        node.start().join();
+        try {
+            processAndAwaitPreVote(mapping.write(ONE, offer(7).build()));
+            // The leader has stepped down, but still sends the requested chunk.
+            processAndAwaitPreVote(mapping.write(
+                    ONE, offer(7).setSenderLeader(false).setSnapshotChunk(first).build()));
+
+            await("a request for the second chunk").atMost(TIMEOUT).until(() -> {
+                process(mapping.write(ONE, offer(8).build()));
+                return sent.contains(CHUNK_REQUEST);
+            });
         } finally {
             node.terminate().join();
         }
@@ -71,9 +109,23 @@ class StallWatchIT {
         assertThatCode(() -> process(HEARTBEAT)).doesNotThrowAnyException();
     }
 
-    private void sendHeartbeatAndAwaitPreVote() throws IOException {
-        process(HEARTBEAT);
-        // getReport() runs on the node's thread, so it completes only after the heartbeat has been processed.
+    /** Returns the leader's offer of a snapshot with two chunks. */
+    private static InstallSnapshotRequestBuilder offer(int term) {
+        return MODELS.createInstallSnapshotRequestBuilder()
+                .setGroupId(GROUP)
+                .setSender(LEADER)
+                .setSenderLeader(true)
+                .setTerm(term)
+                .setSnapshotTerm(7)
+                .setSnapshotIndex(100)
+                .setTotalSnapshotChunkCount(2)
+                .setSnapshottedMembers(List.of(LEADER))
+                .setGroupMembersView(VIEW);
+    }
+
+    private void processAndAwaitPreVote(Message message) throws IOException {
+        process(message);
+        // getReport() runs on the node's thread, so it completes only after the message has been processed.
         node.getReport().join();
         sent.clear();
 
