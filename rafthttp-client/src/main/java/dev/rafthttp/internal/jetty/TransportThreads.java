@@ -98,6 +98,9 @@ final class TransportThreads implements Executor {
         private void runLogged() {
             try {
                 task.run();
+            } catch (RejectedExecutionException stopped) {
+                // Jetty's tasks submit further work directly to the pool. Their connections close with the transport.
+                LOG.debug("a task could not continue because the thread pool has stopped", stopped);
             } catch (RuntimeException | Error e) {
                 LOG.error("transport task failed", e);
             }
