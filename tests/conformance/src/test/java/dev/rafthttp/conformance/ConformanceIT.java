@@ -11,6 +11,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 import org.opentest4j.TestAbortedException;
@@ -28,11 +29,13 @@ class ConformanceIT {
     }
 
     @TestFactory
+    @Tag("conformance")
     Stream<DynamicTest> shouldPassAsSidecarInEtcdDialect() throws Exception {
         return sidecar(Dialect.ETCD);
     }
 
     @TestFactory
+    @Tag("conformance")
     Stream<DynamicTest> shouldPassAsRelay() throws Exception {
         return run(
                 Dialect.ETCD,

@@ -19,10 +19,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Sends a 1 GiB snapshot through a relay process with a 128 MiB heap. */
+@Tag("stress")
 class RelayLargeSnapshotIT {
     private static final long GIB = 1L << 30;
     private static final int CHUNK = 1 << 20;

@@ -32,10 +32,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Overloads a relay with a small heap, and verifies that every request terminates and that the relay recovers. */
+@Tag("stress")
 class RelaySmallHeapIT {
     private static final Pattern LIMIT = Pattern.compile("raft message too large \\(the limit is (\\d+) bytes\\)");
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
