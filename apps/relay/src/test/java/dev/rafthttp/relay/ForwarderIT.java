@@ -80,6 +80,29 @@ class ForwarderIT {
         }
     }
 
+    /** After a slow response, etcd would fail every request to promote a learner on that connection. */
+    @Test
+    void shouldNotReuseConnectionWhenResponseOutlastsEtcdReadTimeout() throws InterruptedException {
+        Duration etcdReadTimeout = Duration.ofSeconds(5);
+        try (RawConnection client = RawConnection.to(frontend)) {
+            client.send("GET /downgrade/enabled HTTP/1.1\nHost: a\n\n");
+            try (RawConnection slow = origin.accept()) {
+                slow.headers();
+                Thread.sleep(etcdReadTimeout.toMillis());
+                slow.send("HTTP/1.1 200 OK\nTransfer-Encoding: chunked\n\n5\nfalse\n0\n\n");
+                assertThat(client.headers()).startsWith("HTTP/1.1 200");
+                assertThat(client.chunks()).asString().isEqualTo("false");
+
+                client.send("POST /members/promote/7 HTTP/1.1\nHost: a\nContent-Length: 0\n\n");
+
+                assertThat(slow.isClosedByPeer()).as("closed instead of reused").isTrue();
+            }
+            try (RawConnection next = origin.accept()) {
+                assertThat(next.headers()).startsWith("POST /members/promote/7 ");
+            }
+        }
+    }
+
     @Test
     void shouldRespondInOrderWhenRequestsArePipelined() {
         try (RawConnection client = RawConnection.to(frontend)) {

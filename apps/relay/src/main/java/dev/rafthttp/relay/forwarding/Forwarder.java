@@ -20,6 +20,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
+import org.eclipse.jetty.client.Connection;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
@@ -205,15 +206,28 @@ public final class Forwarder extends ProxyHandler.Reverse {
         org.eclipse.jetty.client.Request proxyRequest = super.newProxyToServerRequest(request, rewritten)
                 .tag(member)
                 .idleTimeout(IDLE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        long startNanos = System.nanoTime();
         // The connection is deliberately kept open after an error response. If it were closed, any client could exhaust
         // the ephemeral ports by provoking errors.
         return proxyRequest
                 .onRequestQueued(inFlight::add)
                 .onRequestQueued(ALL_IN_FLIGHT::add)
+                .onResponseSuccess(response -> closeIfSlow(proxyRequest.getConnection(), startNanos))
                 .onComplete(result -> {
                     inFlight.remove(proxyRequest);
                     ALL_IN_FLIGHT.remove(proxyRequest);
                 });
+    }
+
+    /**
+     * Keeps a connection out of the pool if etcd's read timeout may have expired during the request. WIRE: etcd then
+     * leaves the connection open, but cancels its context, so every later request to promote a learner fails with 500.
+     * Forwarded probes would keep such a connection alive indefinitely.
+     */
+    private static void closeIfSlow(Connection connection, long startNanos) {
+        if (System.nanoTime() - startNanos >= KEEP_ALIVE_TIMEOUT.toNanos()) {
+            connection.close();
+        }
     }
 
     /**
