@@ -6,6 +6,7 @@ import dev.rafthttp.TlsStatus.Problem;
 import dev.rafthttp.internal.util.CertificateNames;
 import dev.rafthttp.tls.PeerTls;
 import java.nio.file.Path;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -78,6 +79,12 @@ final class CertificateHealth {
             }
         }
         Link leaf = new Link(own.file(), own.file(), own.certificate());
+        try {
+            Issuers issuers = trust.issuers();
+            NameConstraints.checkIntermediates(issuers.extendToRoot(issuers.pathOrPrefix(own.chain())));
+        } catch (CertificateException e) {
+            defects.add(leaf.problem(Kind.CERTIFICATE_UNUSABLE, "cannot be validated: " + e.getMessage()));
+        }
         names.rejection(own.certificate())
                 .ifPresent(reason -> defects.add(leaf.problem(Kind.CERTIFICATE_UNTRUSTED, reason)));
         if (tls.clientCertAuth() && trust.issuers().path(own.chain()).isEmpty()) {

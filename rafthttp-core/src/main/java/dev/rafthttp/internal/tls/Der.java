@@ -1,9 +1,11 @@
 package dev.rafthttp.internal.tls;
 
 import java.io.ByteArrayOutputStream;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
-/** A view of one DER value (X.690) in an array. {@link PrivateKeys} needs it for formats that the JDK lacks. */
+/** A view of one DER value (X.690) in an array. It serves the formats that the JDK has no API for. */
 final class Der {
     static final int INTEGER = 0x02;
     static final int OCTET_STRING = 0x04;
@@ -55,6 +57,18 @@ final class Der {
 
     Der first() throws InvalidPemException {
         return elementAt(content);
+    }
+
+    List<Der> elements() throws InvalidPemException {
+        List<Der> elements = new ArrayList<>();
+        for (int offset = content; offset < end; offset = elements.get(elements.size() - 1).end) {
+            elements.add(elementAt(offset));
+        }
+        return elements;
+    }
+
+    byte[] content() {
+        return Arrays.copyOfRange(array, content, end);
     }
 
     byte[] encoded() {

@@ -16,7 +16,6 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.PKIXParameters;
 import java.security.cert.TrustAnchor;
-import java.security.cert.X509CertSelector;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
@@ -44,7 +43,6 @@ final class PeerTrust extends X509ExtendedTrustManager {
     private static final String ANY_KEY_EXCHANGE = "UNKNOWN";
 
     private static final int KEY_CERT_SIGN = 5;
-    private static final String NAME_CONSTRAINTS = "2.5.29.30";
 
     private final X509ExtendedTrustManager validator;
     private final Issuers issuers;
@@ -154,6 +152,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
             toRoot = issuers.extendToRoot(path);
             // Check this first, because open connections tolerate an expiry, which must not hide a violation.
             checkAnchorConstraints(toRoot);
+            NameConstraints.checkIntermediates(toRoot);
         }
         try {
             // The JDK's trust manager stops at the first trusted certificate, and does not check that one.
@@ -181,25 +180,13 @@ final class PeerTrust extends X509ExtendedTrustManager {
             violation = "which is trusted but is not a CA";
         } else if (anchor.getVersion() >= 3 && intermediates > anchor.getBasicConstraints()) {
             violation = "whose path length constraint it violates";
-        } else if (!permittedNames(anchor).match(leaf)) {
+        } else if (!NameConstraints.permit(anchor, leaf)) {
             violation = "whose name constraints it violates";
         } else {
             return;
         }
         throw new CertificateException("certificate for " + CertificateNames.describe(leaf) + " was issued by "
                 + CertificateNames.describe(anchor) + ", " + violation);
-    }
-
-    private static X509CertSelector permittedNames(X509Certificate ca) throws CertificateException {
-        X509CertSelector selector = new X509CertSelector();
-        byte[] extension = ca.getExtensionValue(NAME_CONSTRAINTS);
-        try {
-            selector.setNameConstraints(
-                    extension == null ? null : Der.of(extension).first().encoded());
-        } catch (IOException | InvalidPemException e) {
-            throw new CertificateException("cannot parse the name constraints of " + CertificateNames.describe(ca), e);
-        }
-        return selector;
     }
 
     private static void validateBelowAnchor(List<X509Certificate> path) throws CertificateException {

@@ -12,6 +12,7 @@ import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -87,6 +88,21 @@ class CertificateHealthTest {
 
         assertThat(status(files).expiry()).containsExactly(entry(files.certFile(), soon));
         assertProblem(files, Kind.CERTIFICATE_EXPIRING, files.certFile(), "CN=issuer");
+    }
+
+    @Test
+    void shouldReportIntermediateWhenJdkCannotApplyItsNameConstraints() throws Exception {
+        TestCa issuer = ca.intermediate("issuer");
+        Issued member = issuer.issue("member", HOST);
+        X509Certificate constrained = ca.constrainAddresses(issuer, "127.0.0.0/8", "::/0");
+        use(member, TestCa.pem(constrained));
+        X509Certificate[] chain = {member.certificate(), constrained};
+
+        if (TlsMaterial.load(files).trust().rejection(chain, false, false).isPresent()) {
+            assertProblem(files, Kind.CERTIFICATE_UNUSABLE, files.certFile(), "IP address name constraints");
+        } else {
+            assertThat(status(files).problems()).isEmpty();
+        }
     }
 
     @Test

@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import org.bouncycastle.asn1.ASN1Encodable;
 import org.bouncycastle.asn1.ASN1Integer;
@@ -178,6 +179,32 @@ class PeerTrustTest {
                             .orElse("accepted"))
                     .contains("name constraints");
             assertThat(each.rejection(tooLong, isDialed, false)).isPresent();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "10.0.0.0/8, ::/0, 10.1.2.3, true",
+        "10.0.0.0/8, ::/0, 11.1.2.3, false",
+        "10.0.0.0/8, ::/0, 2001:db8::1, false",
+        "10.0.0.0/8, 10.1.0.0/16, 10.1.2.3, false",
+        "2001:db8::/32, 0.0.0.0/0, 2001:db8::1, true",
+        "2001:db8::/32, 0.0.0.0/0, 32.1.13.184, false",
+        "32.0.0.0/8, 10.0.0.0/8, 2001:db8::1, false"
+    })
+    void shouldApplyAddressConstraintsToTheirOwnFamily(
+            String permitted, String excluded, String address, boolean isPermitted) {
+        PeerTrust root = trusting(ca.constrainAddresses(ca, permitted, excluded));
+        assertThat(root.rejection(leaf(ca, address), false, false).isEmpty()).isEqualTo(isPermitted);
+
+        TestCa issuer = ca.intermediate("issuer");
+        X509Certificate[] chain = {leaf(issuer, address)[0], ca.constrainAddresses(issuer, permitted, excluded)};
+        Optional<String> rejection = trusting(ca.certificate()).rejection(chain, false, false);
+        if (isPermitted) {
+            // Whether an intermediate works depends on the Java version.
+            rejection.ifPresent(reason -> assertThat(reason).contains("name constraints", "CN=issuer", "use Java 25"));
+        } else {
+            assertThat(rejection).isPresent();
         }
     }
 

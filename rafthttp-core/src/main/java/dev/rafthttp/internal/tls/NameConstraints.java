@@ -1,0 +1,126 @@
+package dev.rafthttp.internal.tls;
+
+import dev.rafthttp.internal.util.CertificateNames;
+import java.io.IOException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509CertSelector;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/**
+ * The name constraints of a CA (RFC 5280, section 4.2.1.10). The JDK matches all names except IP addresses. Immutable.
+ *
+ * <p>Java 17 compares an address with the ranges of both families. An IPv4 address then causes an exception if the CA
+ * excludes {@code ::/0}, and an IPv6 address matches {@code 0.0.0.0/0}. Java 25 is correct. {@code PeerTrustTest} has
+ * both cases.
+ */
+final class NameConstraints {
+    private static final String NAME_CONSTRAINTS = "2.5.29.30";
+    private static final String ALTERNATIVE_NAMES = "2.5.29.17";
+    private static final int PERMITTED_SUBTREES = 0xa0;
+    private static final int IP_ADDRESS = 0x87;
+
+    private final X509CertSelector allNames = new X509CertSelector();
+    private final X509CertSelector otherNames = new X509CertSelector();
+
+    // Each range is an address, followed by a mask of the same length.
+    private final List<byte[]> permitted = new ArrayList<>();
+    private final List<byte[]> excluded = new ArrayList<>();
+
+    private NameConstraints(Der constraints) throws IOException, InvalidPemException {
+        List<byte[]> withoutRanges = new ArrayList<>();
+        for (Der subtrees : constraints.elements()) {
+            List<byte[]> others = new ArrayList<>();
+            for (Der subtree : subtrees.elements()) {
+                if (subtree.first().tag() == IP_ADDRESS) {
+                    (subtrees.tag() == PERMITTED_SUBTREES ? permitted : excluded)
+                            .add(subtree.first().content());
+                } else {
+                    others.add(subtree.encoded());
+                }
+            }
+            if (!others.isEmpty()) {
+                withoutRanges.add(Der.encode(subtrees.tag(), others.toArray(byte[][]::new)));
+            }
+        }
+        allNames.setNameConstraints(constraints.encoded());
+        otherNames.setNameConstraints(Der.encode(Der.SEQUENCE, withoutRanges.toArray(byte[][]::new)));
+    }
+
+    /** Returns whether a CA has no name constraints, or the leaf obeys them. */
+    static boolean permit(X509Certificate ca, X509Certificate leaf) throws CertificateException {
+        Optional<NameConstraints> constraints = of(ca);
+        return constraints.isEmpty() || constraints.get().permit(leaf);
+    }
+
+    /**
+     * Rejects a path that the JDK's validator would misjudge. That validator applies the constraints of intermediate
+     * CAs itself, so this class can replace its matching only for the trust anchor.
+     */
+    static void checkIntermediates(List<X509Certificate> path) throws CertificateException {
+        X509Certificate leaf = path.get(0);
+        for (int i = 1; i < path.size() - 1; i++) {
+            Optional<NameConstraints> constraints = of(path.get(i));
+            if (constraints.isPresent() && !constraints.get().isJdkCorrect(leaf)) {
+                throw new CertificateException("Java " + Runtime.version().feature()
+                        + " cannot apply the IP address name constraints of intermediate CA "
+                        + CertificateNames.describe(path.get(i))
+                        + " to the other address family; use Java 25, or trust that CA instead of its root");
+            }
+        }
+    }
+
+    private static Optional<NameConstraints> of(X509Certificate ca) throws CertificateException {
+        byte[] extension = ca.getExtensionValue(NAME_CONSTRAINTS);
+        try {
+            return extension == null
+                    ? Optional.empty()
+                    : Optional.of(new NameConstraints(Der.of(extension).first()));
+        } catch (IOException | InvalidPemException e) {
+            throw new CertificateException("cannot parse the name constraints of " + CertificateNames.describe(ca), e);
+        }
+    }
+
+    private boolean permit(X509Certificate leaf) throws CertificateException {
+        return otherNames.match(leaf) && addresses(leaf).stream().allMatch(this::permit);
+    }
+
+    private boolean permit(byte[] address) {
+        return (permitted.isEmpty() || permitted.stream().anyMatch(range -> contains(range, address)))
+                && excluded.stream().noneMatch(range -> contains(range, address));
+    }
+
+    private boolean isJdkCorrect(X509Certificate leaf) throws CertificateException {
+        try {
+            return allNames.match(leaf) == permit(leaf);
+        } catch (IndexOutOfBoundsException otherFamily) {
+            return false;
+        }
+    }
+
+    private static boolean contains(byte[] range, byte[] address) {
+        return range.length == 2 * address.length
+                && IntStream.range(0, address.length)
+                        .allMatch(i -> ((address[i] ^ range[i]) & range[address.length + i]) == 0);
+    }
+
+    private static List<byte[]> addresses(X509Certificate leaf) throws CertificateException {
+        List<byte[]> addresses = new ArrayList<>();
+        byte[] extension = leaf.getExtensionValue(ALTERNATIVE_NAMES);
+        try {
+            for (Der name : extension == null
+                    ? List.<Der>of()
+                    : Der.of(extension).first().elements()) {
+                if (name.tag() == IP_ADDRESS) {
+                    addresses.add(name.content());
+                }
+            }
+        } catch (InvalidPemException e) {
+            throw new CertificateException("cannot parse the names of " + CertificateNames.describe(leaf), e);
+        }
+        return addresses;
+    }
+}
