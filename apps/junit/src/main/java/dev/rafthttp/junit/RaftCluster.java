@@ -11,7 +11,6 @@ import dev.rafthttp.sidecar.WarmUpExchange;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +64,7 @@ public final class RaftCluster extends RaftNetwork implements AutoCloseable {
     private static synchronized void warmUp() {
         if (!isWarm) {
             try {
-                WarmUpExchange.run(Path.of(System.getProperty("java.io.tmpdir")));
+                WarmUpExchange.run();
                 isWarm = true;
             } catch (IOException | RuntimeException e) {
                 LOG.warn("warm-up failed; the first message may be slow", e);

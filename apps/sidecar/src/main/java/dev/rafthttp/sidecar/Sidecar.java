@@ -15,6 +15,7 @@ import dev.rafthttp.admin.nemesis.Nemesis;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
@@ -35,6 +36,7 @@ import dev.rafthttp.sidecar.session.PeerLimits;
 import dev.rafthttp.sidecar.session.SessionApi;
 import dev.rafthttp.sidecar.session.SessionThreads;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -44,7 +46,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
+import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.util.component.LifeCycle;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
@@ -81,15 +85,30 @@ public final class Sidecar implements Service {
 
     /** @param clock the nanosecond time source by which sessions expire */
     public Sidecar(SidecarOptions options, LongSupplier clock) {
-        this(options, clock, Optional.empty());
+        this(options, clock, Optional.empty(), FieldLimit.CONNECTIONS, storeOf(options));
+    }
+
+    /**
+     * Creates a sidecar that ignores the snapshot directory of the options.
+     *
+     * @param guard checks each request on both ports first
+     */
+    Sidecar(SidecarOptions options, HttpConfiguration.Customizer guard, SnapshotReceiver snapshots) {
+        this(options, System::nanoTime, Optional.empty(), FieldLimit.CONNECTIONS.with(guard), directories -> snapshots);
+        api.server().addCustomizer(guard);
     }
 
     /** @param shared the instruments of all members, which see each message once, at its sender */
     Sidecar(SidecarOptions options, Instruments shared) {
-        this(options, System::nanoTime, Optional.of(shared));
+        this(options, System::nanoTime, Optional.of(shared), FieldLimit.CONNECTIONS, storeOf(options));
     }
 
-    private Sidecar(SidecarOptions options, LongSupplier clock, Optional<Instruments> shared) {
+    private Sidecar(
+            SidecarOptions options,
+            LongSupplier clock,
+            Optional<Instruments> shared,
+            HttpConnections peerConnections,
+            Function<Directories, SnapshotReceiver> store) {
         this.options = options;
         SidecarOptions.Cluster cluster = options.cluster();
         MemberId member = options.member();
@@ -112,10 +131,9 @@ public final class Sidecar implements Service {
         PeerLimits peerLimits = new PeerLimits();
         int maxMessageBytes = options.transport().maxMessageBytes();
         try {
-            StagingDirectory snapshots = new StagingDirectory(new FileSnapshotStore(
-                    directories.lock(Directories.SNAPSHOT_DIR, options.snapshotDir()), options.snapshotQuota()));
+            StagingDirectory snapshots = new StagingDirectory(store.apply(directories));
             NodeCallback callback = new NodeCallback(events, threads, this::node);
-            transport = transportBuilder(snapshots)
+            transport = transportBuilder(snapshots, peerConnections)
                     .listener(instruments.metrics().of(member))
                     .listener(callback)
                     .listener(failures)
@@ -165,6 +183,11 @@ public final class Sidecar implements Service {
                 threads);
     }
 
+    private static Function<Directories, SnapshotReceiver> storeOf(SidecarOptions options) {
+        return directories -> new FileSnapshotStore(
+                directories.lock(Directories.SNAPSHOT_DIR, options.snapshotDir()), options.snapshotQuota());
+    }
+
     private static final class Hooks implements TransportHooks {
         /** {@link NodeCallback} never blocks. */
         @Override
@@ -177,7 +200,7 @@ public final class Sidecar implements Service {
         return node;
     }
 
-    private JettyRaftTransport.Builder transportBuilder(StagingDirectory snapshots) {
+    private JettyRaftTransport.Builder transportBuilder(StagingDirectory snapshots, HttpConnections peerConnections) {
         SidecarOptions.Cluster cluster = options.cluster();
         JettyRaftTransport.Builder builder = options.transport()
                 .builder(options.member(), cluster.id())
@@ -189,7 +212,7 @@ public final class Sidecar implements Service {
                 .closeTimeout(options.grace());
         Internals.of(builder)
                 .snapshotDirectory(snapshots)
-                .httpConnections(FieldLimit.CONNECTIONS)
+                .httpConnections(peerConnections)
                 .hooks(new Hooks());
         for (URI url : cluster.self().listen()) {
             UrlHost host = UrlHost.of(url);
@@ -254,6 +277,11 @@ public final class Sidecar implements Service {
     /** Returns the URLs on which the started sidecar listens for peers. */
     public List<URI> peerUrls() {
         return transport.urls();
+    }
+
+    /** Returns the TCP port on which the started sidecar listens for its node. */
+    int apiPort() {
+        return api.server().port();
     }
 
     /** See {@link Attachment#inject}. */

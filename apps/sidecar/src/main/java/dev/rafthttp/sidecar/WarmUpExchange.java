@@ -3,11 +3,13 @@ package dev.rafthttp.sidecar;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.TransportSettings;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -20,12 +22,13 @@ import dev.rafthttp.session.RaftMessage;
 import dev.rafthttp.session.ToNode;
 import dev.rafthttp.sidecar.session.SessionApi;
 import dev.rafthttp.sidecar.session.SessionSocket;
+import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
 import java.net.URI;
-import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -33,19 +36,25 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.eclipse.jetty.http.HttpException;
+import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.util.IO;
 
 /**
  * Warms up the message path: two temporary sidecars exchange the messages of a join. They have none of the real
- * member's settings, credentials or instruments. Their APIs are Unix sockets in a private directory, and their peer
- * ports are on loopback. Confined to one thread.
+ * member's settings, credentials or instruments, and write no file. Confined to one thread.
+ *
+ * <p>Their ports are on loopback, where every local user can reach them. A random cluster ID therefore serves as the
+ * password of all ports.
  */
 public final class WarmUpExchange implements AutoCloseable {
     private static final URI ANY_PORT = URI.create("http://127.0.0.1:0");
     private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(500);
-
-    /** Too small for any snapshot. */
-    private static final long SNAPSHOT_QUOTA = 1;
 
     /** The sidecar parses small and larger messages differently. */
     private static final List<Integer> ENTRY_BYTES = List.of(4, 400);
@@ -56,17 +65,14 @@ public final class WarmUpExchange implements AutoCloseable {
     private final SecureRandom random = new SecureRandom();
     private final ClusterId cluster = new ClusterId(randomId());
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
-    private final Path directory;
 
-    private record Node(long id, URI peerUrl, SessionSocket session) {}
+    record Node(long id, URI peerUrl, InetSocketAddress api, SessionSocket session) {}
 
-    private WarmUpExchange(Path parent) throws IOException {
-        directory = Files.createTempDirectory(parent.toAbsolutePath(), "rafthttp-");
-    }
+    WarmUpExchange() {}
 
-    /** Runs the exchange, with a temporary directory inside the given one. */
-    public static void run(Path parent) throws IOException {
-        try (WarmUpExchange exchange = new WarmUpExchange(parent)) {
+    /** Runs the exchange. Fails early if the thread is interrupted. */
+    public static void run() throws IOException {
+        try (WarmUpExchange exchange = new WarmUpExchange()) {
             exchange.join();
         }
     }
@@ -78,8 +84,8 @@ public final class WarmUpExchange implements AutoCloseable {
     private void join() throws IOException {
         long leaderId = randomId();
         long followerId = randomId();
-        Node leader = start("a", leaderId, followerId);
-        Node follower = start("b", followerId, leaderId);
+        Node leader = start(leaderId, followerId);
+        Node follower = start(followerId, leaderId);
         // A new member responds to the leader before it learns the membership.
         addPeer(leader, follower);
         replicate(leader, follower);
@@ -87,28 +93,33 @@ public final class WarmUpExchange implements AutoCloseable {
         replicate(leader, follower);
     }
 
-    private Node start(String name, long id, long peer) throws IOException {
-        Path socket = directory.resolve(name + ".sock");
+    Node start(long id, long peer) throws IOException {
         SidecarOptions.Self self = new SidecarOptions.Self(new MemberId(id), List.of(ANY_PORT), List.of());
-        Sidecar sidecar = new Sidecar(new SidecarOptions(
+        SnapshotReceiver snapshots = new NoSnapshots(Path.of(UUID.randomUUID().toString()));
+        SidecarOptions options = new SidecarOptions(
                 new SidecarOptions.Cluster(cluster, self, List.of(), Map.of(), Dialect.PUSH, ServerVersion.DEFAULT),
                 TransportSettings.DEFAULT.with(
                         builder -> builder.remotePolicy((remote, urls) -> remote.value() == peer)),
-                ApiSettings.plain(URI.create("unix:" + socket.toUri().getRawPath())),
-                directory.resolve(name),
-                SNAPSHOT_QUOTA,
+                ApiSettings.plain(ANY_PORT),
+                snapshots.directory(),
+                0,
                 CLOSE_TIMEOUT,
-                new Experiment(true, true)));
+                new Experiment(true, true));
+        Sidecar sidecar = new Sidecar(options, this::requireClusterId, snapshots);
         resources.push(sidecar::kill);
         if (Thread.currentThread().isInterrupted()) {
-            // Starting takes long, and would delay the exit after an invalid option.
+            // Starting takes long, and cannot be interrupted.
             throw new InterruptedIOException("aborted");
         }
         sidecar.start();
 
-        SessionSocket session = new SessionSocket(SocketChannel.open(UnixDomainSocketAddress.of(socket)));
+        InetSocketAddress api = new InetSocketAddress(ANY_PORT.getHost(), sidecar.apiPort());
+        SessionSocket session =
+                new SessionSocket(SocketChannel.open(api).setOption(StandardSocketOptions.TCP_NODELAY, true));
         resources.push(session);
-        session.writeHeaders("GET " + SessionApi.PATH + " HTTP/1.1", "Host: localhost\r\n");
+        session.writeHeaders(
+                "GET " + SessionApi.PATH + " HTTP/1.1",
+                "Host: localhost\r\n" + Protocol.CLUSTER_ID + ": " + cluster + "\r\n");
         session.readHeaders();
         session.write(FromNode.newBuilder()
                 .setHello(Hello.newBuilder()
@@ -118,7 +129,25 @@ public final class WarmUpExchange implements AutoCloseable {
         if (!session.read(ToNode.parser()).hasWelcome()) {
             throw new IOException("the temporary sidecar rejected the session");
         }
-        return new Node(id, sidecar.peerUrls().get(0), session);
+        return new Node(id, sidecar.peerUrls().get(0), api, session);
+    }
+
+    /** Closes the connection of a request without the cluster ID, which a response could disclose. */
+    private Request requireClusterId(Request request, HttpFields.Mutable responseHeaders) {
+        if (!cluster.toString().equals(request.getHeaders().get(Protocol.CLUSTER_ID))) {
+            request.getConnectionMetaData().getConnection().getEndPoint().close();
+            throw new HttpException.RuntimeException(HttpStatus.FORBIDDEN_403);
+        }
+        return request;
+    }
+
+    /** @param directory does not exist, and is never created because the exchange sends no snapshot */
+    private record NoSnapshots(Path directory) implements SnapshotReceiver {
+        @Override
+        public CompletionStage<Void> receive(
+                Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft) throws IOException {
+            throw new IOException("a temporary sidecar stores no snapshots");
+        }
     }
 
     private static void addPeer(Node node, Node peer) throws IOException {
@@ -176,10 +205,7 @@ public final class WarmUpExchange implements AutoCloseable {
     }
 
     @Override
-    public void close() throws IOException {
+    public void close() {
         resources.forEach(IO::close);
-        if (!IO.delete(directory)) {
-            throw new IOException("cannot delete " + directory);
-        }
     }
 }

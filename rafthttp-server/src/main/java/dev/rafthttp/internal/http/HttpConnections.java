@@ -16,4 +16,14 @@ public record HttpConnections(Function<HttpConfiguration, HttpConnectionFactory>
      * budget.
      */
     public static final HttpConnections DEFAULT = new HttpConnections(HttpConnectionFactory::new, 1 << 20);
+
+    /** Returns a copy that passes each request to a customizer before any handler. */
+    public HttpConnections with(HttpConfiguration.Customizer customizer) {
+        return new HttpConnections(
+                http -> {
+                    http.addCustomizer(customizer);
+                    return factory.apply(http);
+                },
+                heapBytes);
+    }
 }

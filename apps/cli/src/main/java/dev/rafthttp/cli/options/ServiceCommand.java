@@ -2,6 +2,7 @@ package dev.rafthttp.cli.options;
 
 import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.admin.http.CannotListenException;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import org.slf4j.Logger;
@@ -24,14 +25,18 @@ public abstract class ServiceCommand implements Callable<Integer> {
      * Configures logging and creates the service from the options.
      *
      * @param listeners collects the service's listen URLs
+     * @return empty if the command was stopped in the meantime
      * @throws OptionException if the options are invalid
      */
-    protected abstract Service create(ListenAddresses listeners) throws InterruptedException;
+    protected abstract Optional<Service> create(ListenAddresses listeners) throws InterruptedException;
 
     @Override
     public final Integer call() throws InterruptedException {
         ListenAddresses listeners = new ListenAddresses();
-        Service service = create(listeners);
+        Service service = create(listeners).orElse(null);
+        if (service == null) {
+            return 0;
+        }
         Shutdown.setGracePeriod(service.grace());
         try (service) {
             service.start();

@@ -9,6 +9,7 @@ import dev.rafthttp.cli.options.ServiceCommand;
 import dev.rafthttp.relay.Identity;
 import dev.rafthttp.relay.PendingRelay;
 import dev.rafthttp.relay.Relay;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Function;
 import picocli.CommandLine.Command;
@@ -41,12 +42,12 @@ public final class RelayCommand extends ServiceCommand {
     }
 
     @Override
-    protected Service create(ListenAddresses listeners) {
+    protected Optional<Service> create(ListenAddresses listeners) {
         RelayArguments.Plan plan = arguments.plan(listeners);
         log.apply();
         Function<Identity, Relay> relay = plan.options().andThen(Relay::new);
         return plan.derived()
                 .<Service>map(relay)
-                .orElseGet(() -> new PendingRelay(plan.lookup(), relay, plan.grace(), stop));
+                .or(() -> Optional.of(new PendingRelay(plan.lookup(), relay, plan.grace(), stop)));
     }
 }

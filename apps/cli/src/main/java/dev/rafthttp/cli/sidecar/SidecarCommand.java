@@ -8,6 +8,7 @@ import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.ServiceCommand;
 import dev.rafthttp.sidecar.Sidecar;
 import dev.rafthttp.sidecar.SidecarOptions;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -49,11 +50,10 @@ public final class SidecarCommand extends ServiceCommand {
     }
 
     @Override
-    protected Service create(ListenAddresses listeners) throws InterruptedException {
+    protected Optional<Service> create(ListenAddresses listeners) throws InterruptedException {
         SidecarOptions options = arguments.options(listeners);
         log.apply();
         arguments.peerTls().ifPresent(warmUp::include);
-        warmUp.await(stop);
-        return new Sidecar(options);
+        return warmUp.await(stop) ? Optional.of(new Sidecar(options)) : Optional.empty();
     }
 }

@@ -89,7 +89,9 @@ public final class TestClusterCommand implements Callable<Integer> {
             throw OptionException.because(PARENT, parent, "has exited, or is not an ancestor of this process");
         }
         log.apply();
-        warmUp.await(stop);
+        if (!warmUp.await(stop)) {
+            return 0;
+        }
         try (TestCluster running = new TestCluster(cluster, names, stop::countDown)) {
             running.instruments().nemesis().orElseThrow().reportProgressTo(err::println);
             running.start();

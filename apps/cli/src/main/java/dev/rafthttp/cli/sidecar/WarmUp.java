@@ -2,12 +2,13 @@ package dev.rafthttp.cli.sidecar;
 
 import dev.rafthttp.cli.options.Logs;
 import dev.rafthttp.internal.memory.CgroupLimit;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.sidecar.WarmUpExchange;
 import dev.rafthttp.tls.PeerTls;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
@@ -28,8 +29,8 @@ public final class WarmUp implements AutoCloseable {
     /** Generous, because the steps mostly load classes that the sidecar needs in order to start anyway. */
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
-    /** How long an interrupted step may take to close its sockets and delete its files. */
-    private static final long CLEANUP_MILLIS = 3_000;
+    /** How long an interrupted step may take to release its sockets and memory. */
+    private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(3);
 
     private static final long POLL_MILLIS = 100;
 
@@ -45,7 +46,7 @@ public final class WarmUp implements AutoCloseable {
     public void startFor(List<String> args) {
         if (args.stream().limit(1).anyMatch(List.of(SidecarCommand.NAME, TestClusterCommand.NAME)::contains)
                 && args.stream().noneMatch(List.of("-h", "--help", "--version")::contains)) {
-            start(() -> WarmUpExchange.run(Path.of(System.getProperty("java.io.tmpdir"))));
+            start(WarmUpExchange::run);
         }
     }
 
@@ -69,34 +70,42 @@ public final class WarmUp implements AutoCloseable {
         threads.add(thread);
     }
 
-    /** Waits until the steps end, the timeout expires or the command is stopped. Call after configuring the log. */
-    void await(CountDownLatch stop) throws InterruptedException {
+    /**
+     * Waits until the steps end, the timeout expires or the command is stopped. Call after configuring the log.
+     *
+     * @return false if the command was stopped during the warm-up, and must not start anything
+     */
+    boolean await(CountDownLatch stop) throws InterruptedException {
         if (threads.isEmpty()) {
-            return;
+            return true;
         }
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        join(TIMEOUT, stop);
+        Optional<String> problem = threads.stream().anyMatch(Thread::isAlive)
+                ? Optional.of("it took more than " + TIMEOUT.toSeconds() + " s")
+                : Optional.ofNullable(failures.peek()).map(Failures::brief);
+        close();
+        join(CLEANUP_TIMEOUT, stop);
+        if (stop.getCount() == 0) {
+            return false;
+        }
+        problem.ifPresent(cause -> LOG.info("skipped the warm-up, so the first message may be slow: {}", cause));
+        // Only a process's first transport checks the heap, and that transport could not log.
+        CgroupLimit.recheckHeap();
+        return true;
+    }
+
+    private void join(Duration timeout, CountDownLatch stop) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
         for (Thread thread : threads) {
             while (thread.isAlive() && stop.getCount() > 0 && System.nanoTime() - deadline < 0) {
                 thread.join(POLL_MILLIS);
             }
         }
-        close();
-        failures.forEach(failure -> LOG.debug("warm-up failed; the first message may be slow", failure));
-        // Only a process's first transport checks the heap, and that transport could not log.
-        CgroupLimit.recheckHeap();
     }
 
-    /** Aborts the steps that are still running. */
+    /** Aborts the steps that are still running, without waiting. They leave nothing behind if the process exits. */
     @Override
     public void close() {
         threads.forEach(Thread::interrupt);
-        try {
-            for (Thread thread : threads) {
-                thread.join(CLEANUP_MILLIS);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        threads.clear();
     }
 }

@@ -14,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,17 +24,10 @@ class WarmUpIT {
     @TempDir
     private Path directory;
 
-    private Path temporary;
-
-    @BeforeEach
-    void createTemporaryDirectory() throws IOException {
-        temporary = Files.createDirectory(directory.resolve("tmp"));
-    }
-
     private ChildProcess start(String... arguments) {
         List<String> options = List.of(
                 "-XX:TieredStopAtLevel=1",
-                "-Djava.io.tmpdir=" + temporary,
+                "-Djava.io.tmpdir=" + directory.resolve("tmp"),
                 "-Xlog:class+load:file=" + directory.resolve("classes"));
         return Jvm.rafthttp(options, List.of(arguments)).in(directory).start(directory.resolve("log"));
     }
@@ -56,12 +48,12 @@ class WarmUpIT {
     }
 
     @Test
-    void shouldHaveLoadedMessagePathAndLeftNoTraceWhenSidecarIsReady() throws IOException {
+    void shouldLoadMessagePathWithoutTraceOrTemporaryDirectory() throws IOException {
         try (ChildProcess sidecar = startSidecar()) {
             sidecar.awaitHealthy(api);
 
             assertMessagePathIsLoaded();
-            assertThat(temporary).isEmptyDirectory();
+
             try (var metrics = api.resolve("/metrics").toURL().openStream()) {
                 assertThat(metrics).asString(StandardCharsets.UTF_8).doesNotContain("peer=");
             }
@@ -74,6 +66,8 @@ class WarmUpIT {
 
     @Test
     void shouldHaveLoadedMessagePathWhenTestClusterIsReady() throws IOException {
+        // The test cluster keeps its own files there.
+        Files.createDirectory(directory.resolve("tmp"));
         try (ChildProcess cluster = start("test-cluster", "a")) {
             await().atMost(Duration.ofMinutes(1)).until(() -> cluster.output().contains("\"members\""));
 
@@ -82,14 +76,16 @@ class WarmUpIT {
     }
 
     @Test
-    void shouldStartWhenWarmUpFails() throws IOException {
-        Files.delete(temporary);
-
+    void shouldNotStartWhenTerminatedDuringWarmUp() {
+        Path classes = directory.resolve("classes");
         try (ChildProcess sidecar = startSidecar()) {
-            sidecar.awaitHealthy(api);
+            await().atMost(Duration.ofMinutes(1))
+                    .pollInterval(Duration.ofMillis(10))
+                    .until(() ->
+                            Files.exists(classes) && Files.readString(classes).contains(".WarmUpExchange "));
 
             assertThat(sidecar.terminate()).isZero();
-            assertThat(sidecar.output()).containsPattern("DEBUG .* warm-up failed");
+            assertThat(sidecar.output()).isEmpty();
         }
     }
 
@@ -99,7 +95,6 @@ class WarmUpIT {
             assertThat(sidecar.awaitExit(Duration.ofMinutes(1))).isEqualTo(2);
 
             assertThat(sidecar.output()).hasLineCount(1);
-            assertThat(temporary).isEmptyDirectory();
         }
     }
 }

@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,19 +23,32 @@ class WarmUpTest {
     }
 
     @Test
-    void shouldAbortHangingStepWhenCommandIsStopped() throws InterruptedException {
-        AtomicBoolean hasEnded = new AtomicBoolean();
+    void shouldAbortStepWithoutWaitingForItWhenCommandIsStopped() throws InterruptedException {
+        Semaphore finish = new Semaphore(0);
+        CompletableFuture<Boolean> wasInterrupted = new CompletableFuture<>();
         WarmUp warmUp = new WarmUp();
         warmUp.start(() -> {
-            try {
-                new CountDownLatch(1).await();
-            } finally {
-                hasEnded.set(true);
-            }
+            finish.acquireUninterruptibly();
+            wasInterrupted.complete(Thread.interrupted());
         });
 
-        warmUp.await(new CountDownLatch(0));
+        assertThat(warmUp.await(new CountDownLatch(0))).isFalse();
 
-        assertThat(hasEnded).isTrue();
+        finish.release();
+        assertThat(wasInterrupted.join()).isTrue();
+    }
+
+    @Test
+    void shouldLogCauseAndContinueWhenStepFails() throws InterruptedException {
+        WarmUp warmUp = new WarmUp();
+        warmUp.start(() -> {
+            throw new IOException("no loopback address");
+        });
+
+        try (LogLines log = LogLines.of(WarmUp.class)) {
+            assertThat(warmUp.await(new CountDownLatch(1))).isTrue();
+
+            assertThat(log.texts()).singleElement().asString().contains("skipped the warm-up", "no loopback address");
+        }
     }
 }

@@ -147,6 +147,10 @@ public final class AdminApi implements AutoCloseable {
         server.bind();
     }
 
+    public ApiServer server() {
+        return server;
+    }
+
     /** Starts serving requests. */
     public void start() {
         health.start();

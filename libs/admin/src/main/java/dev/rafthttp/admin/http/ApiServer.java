@@ -73,6 +73,7 @@ public final class ApiServer implements AutoCloseable {
 
     private final URI listen;
     private final Duration closeTimeout;
+    private final HttpConfiguration http = new HttpConfiguration();
     private final Server jetty;
     private final GracefulHandler requests;
     private final ApiConnector connector;
@@ -164,7 +165,7 @@ public final class ApiServer implements AutoCloseable {
         requests = new GracefulHandler(guards.apply(new ApiAdmission(connections, requestThreads, api)));
         RejectionLog.addTo(jetty);
         jetty.setHandler(limiter.before(requests));
-        HttpConfiguration http = new HttpConfiguration();
+
         http.setSendServerVersion(false);
         http.setInputBufferSize(INPUT_BUFFER_BYTES);
         // Disable Jetty's header cache. It uses 100 KiB per connection, and the memory budget does not account for it.
@@ -180,6 +181,16 @@ public final class ApiServer implements AutoCloseable {
         jetty.addConnector(connector);
         limiter.addTo(connector);
         this.tls = tls;
+    }
+
+    /** Adds a check that precedes all handlers. Call before {@link #start}. */
+    public void addCustomizer(HttpConfiguration.Customizer customizer) {
+        http.addCustomizer(customizer);
+    }
+
+    /** Returns the bound TCP port. */
+    public int port() {
+        return connector.getLocalPort();
     }
 
     /** Returns the state of the server's certificate. Thread-safe. */
