@@ -9,6 +9,7 @@ import dev.rafthttp.TransportStatus;
 import dev.rafthttp.internal.client.PeerControl;
 import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.http.HttpConnections;
+import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.server.RaftHttpServer;
 import dev.rafthttp.internal.server.RaftServlets;
@@ -41,6 +42,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     private final PeerManager manager;
     private final Optional<Uploads> uploads;
     private final RaftServlets servlets;
+    private final MemberAddresses memberAddresses;
     private final RaftHttpServer server;
 
     ListeningTransport(
@@ -52,7 +54,9 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
         manager = new PeerManager(runtime);
         uploads = snapshots.map(directory -> new Uploads(runtime.environment(), directory));
         servlets = new RaftServlets(runtime.environment(), manager.registry(), uploads, runtime.tls());
-        server = new RaftHttpServer(runtime, connections, servlets, addresses);
+        memberAddresses = new MemberAddresses(
+                manager::peerAddresses, runtime.environment().scheduler()::nanoTime);
+        server = new RaftHttpServer(runtime, connections, servlets, memberAddresses, addresses);
     }
 
     /**
@@ -229,6 +233,11 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     @Override
     public RaftServlets servlets() {
         return servlets;
+    }
+
+    @Override
+    public MemberAddresses memberAddresses() {
+        return memberAddresses;
     }
 
     @Override

@@ -7,8 +7,11 @@ import dev.rafthttp.internal.client.connector.PeerAddresses;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
+import java.net.InetAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
 import org.eclipse.jetty.io.ClientConnector;
@@ -53,6 +56,8 @@ final class PeerHttpClient {
     private static final int CONNECT_TIMEOUT_MULTIPLIER = 5;
 
     private final AnyHostClient http;
+    private final PeerAddresses addresses;
+    private final boolean hasForwardProxy;
 
     /** Creates a client, which is inactive until {@link #start} is called. */
     PeerHttpClient(TransportRuntime runtime) {
@@ -86,11 +91,18 @@ final class PeerHttpClient {
         http.setFollowRedirects(false);
         config.forwardProxy().ifPresent(url -> ForwardProxy.use(http, url));
         http.setUserAgentField(null);
-        http.resolveWith(new PeerAddresses(executor, scheduler, config.timers().dialTimeout()));
+        hasForwardProxy = config.forwardProxy().isPresent();
+        addresses = new PeerAddresses(executor, scheduler, config.timers().dialTimeout());
+        http.resolveWith(addresses);
     }
 
     AnyHostClient jetty() {
         return http;
+    }
+
+    /** See {@link PeerAddresses#known}. Behind a forward proxy, only the proxy resolves host names. */
+    List<InetAddress> addressesOf(String host) {
+        return hasForwardProxy && !UrlHost.isLiteral(host) ? List.of() : addresses.known(host);
     }
 
     /** Starts the client. The executor must be running. */

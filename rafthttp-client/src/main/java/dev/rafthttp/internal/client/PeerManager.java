@@ -20,6 +20,7 @@ import dev.rafthttp.internal.jetty.Selectors;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.net.PeerUrls;
+import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
@@ -33,18 +34,21 @@ import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
+import java.net.InetAddress;
 import java.net.URI;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,6 +87,14 @@ public final class PeerManager implements PeerControl {
     /** Returns the view of the peers that the server needs to admit their requests. */
     public PeerRegistry registry() {
         return peers;
+    }
+
+    /** Returns the addresses of the peers' URLs, as far as they have been resolved. Does not block. */
+    public Set<InetAddress> peerAddresses() {
+        return peers.all().stream()
+                .flatMap(peer -> peer.urls().urls().stream())
+                .flatMap(url -> http.addressesOf(UrlHost.of(url).name()).stream())
+                .collect(Collectors.toSet());
     }
 
     /** Records the URLs that the server has bound, and advertises them unless others are configured. */

@@ -61,6 +61,7 @@ public class TurnLimitedEndPoint extends SocketChannelEndPoint implements Execut
     private volatile long bytesWritten;
     private volatile long firstReadNanos;
     private volatile boolean readTimeExpired;
+    /** Whether the connection used up its previous turn. */
     private volatile boolean isBusy;
 
     /** The selector thread that has read all available data from the socket in this turn, or null. */
@@ -71,11 +72,6 @@ public class TurnLimitedEndPoint extends SocketChannelEndPoint implements Execut
             SocketChannel channel, ManagedSelector selector, SelectionKey key, Scheduler scheduler, Executor executor) {
         super(channel, selector, key, scheduler);
         this.executor = executor;
-    }
-
-    /** Returns whether the connection used up its previous turn. */
-    protected final boolean isBusy() {
-        return isBusy;
     }
 
     /** Returns whether non-blocking callbacks may run on the selector thread in this turn. */

@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.http;
 
-import dev.rafthttp.internal.http.UnauthenticatedExecutor.Stage;
 import dev.rafthttp.internal.jetty.TurnLimitedEndPoint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -10,6 +9,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.ManagedSelector;
+import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.thread.Scheduler;
 
@@ -27,9 +27,7 @@ public final class AcceptedEndPoint extends TurnLimitedEndPoint {
     /** The length of an unauthenticated turn. A thousand connections may be waiting for theirs. */
     private static final long UNAUTHENTICATED_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    private final UnauthenticatedExecutor unauthenticated;
-    private final String address;
-    private volatile Stage stage = Stage.NEW;
+    private final UnauthenticatedExecutor.Client unauthenticated;
     private volatile boolean isAuthenticated;
 
     AcceptedEndPoint(
@@ -38,10 +36,10 @@ public final class AcceptedEndPoint extends TurnLimitedEndPoint {
             SelectionKey key,
             Scheduler scheduler,
             Executor authenticated,
-            UnauthenticatedExecutor unauthenticated) {
+            UnauthenticatedExecutor unauthenticated,
+            MemberAddresses members) {
         super(channel, selector, key, scheduler, authenticated);
-        this.unauthenticated = unauthenticated;
-        this.address = ConnectionLimiter.addressOf(getRemoteSocketAddress());
+        this.unauthenticated = unauthenticated.newClient(members.classify(getRemoteSocketAddress()));
     }
 
     /**
@@ -64,7 +62,7 @@ public final class AcceptedEndPoint extends TurnLimitedEndPoint {
         if (isAuthenticated) {
             super.execute(task);
         } else {
-            unauthenticated.execute(this, address, isBusy() ? Stage.BUSY : stage, task);
+            unauthenticated.execute(task);
         }
     }
 
@@ -85,7 +83,9 @@ public final class AcceptedEndPoint extends TurnLimitedEndPoint {
         if (isAuthenticated) {
             return super.fill(buffer);
         }
-        stage = Stage.STARTED;
+        if (getConnection() instanceof SslConnection tls && tls.getBytesOut() == 0) {
+            return fillClientHello(buffer);
+        }
         if (!buffer.hasRemaining()) {
             BufferUtil.clear(buffer);
         } else if (BufferUtil.isFull(buffer)) {
@@ -98,9 +98,27 @@ public final class AcceptedEndPoint extends TurnLimitedEndPoint {
         return filled;
     }
 
+    /**
+     * Reads all pending input of a TLS client that has had no response yet, and discards it if that client has closed
+     * the connection. Its dial has timed out, and signing a response would only delay the dials that can still succeed.
+     */
+    private int fillClientHello(ByteBuffer buffer) throws IOException {
+        int total = 0;
+        int filled;
+        do {
+            filled = super.fill(buffer);
+            total += Math.max(0, filled);
+        } while (filled > 0 && !BufferUtil.isFull(buffer));
+        if (filled < 0) {
+            BufferUtil.clear(buffer);
+            return -1;
+        }
+        return total;
+    }
+
     @Override
     public void onClose(Throwable cause) {
         super.onClose(cause);
-        unauthenticated.onClosed(this, address);
+        unauthenticated.onClosed();
     }
 }

@@ -3,9 +3,8 @@ package dev.rafthttp.internal.http;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.util.RateLimitedLogger;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -40,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A connection is unauthenticated until it is {@linkplain #admit assigned to an owner}: a member, or the holder of
  * the API token. When there are too many unauthenticated connections, the least recently used one from the busiest
- * address is closed. Owners identify themselves promptly, so they can connect even while other clients hold connections
+ * address is closed. The first few connections from a member's address do not count toward that. Owners identify themselves promptly, so they can connect even while other clients hold connections
  * open. Jetty's own limit would stop accepting instead.
  *
  * <p>Thread-safe. State is guarded by this object's monitor, which is never held while closing a connection.
@@ -71,6 +70,7 @@ public final class ConnectionLimiter implements Connection.Listener {
     private static final Set<ConnectionLimiter> ACTIVE = ConcurrentHashMap.newKeySet();
 
     private final Limits limits;
+    private final MemberAddresses members;
     private final LongSupplier nanoTime;
     private final Map<Integer, Long> rejectedRequests = new ConcurrentHashMap<>();
     private final Map<Reason, LongAdder> counts = new EnumMap<>(Reason.class);
@@ -79,7 +79,7 @@ public final class ConnectionLimiter implements Connection.Listener {
     // Guarded by this. The sets of unauthenticated connections are in LRU order.
     private final Map<EndPoint, TrackedConnection> all = new HashMap<>();
     private final Set<TrackedConnection> unauthenticated = new LinkedHashSet<>();
-    private final Map<String, Set<TrackedConnection>> unauthenticatedByAddress = new HashMap<>();
+    private final Map<ClientAddress, Set<TrackedConnection>> unauthenticatedByAddress = new HashMap<>();
     private final Map<Object, Set<TrackedConnection>> byOwner = new HashMap<>();
     private boolean isTicking;
     private @Nullable Scheduler scheduler;
@@ -122,8 +122,9 @@ public final class ConnectionLimiter implements Connection.Listener {
         }
     }
 
-    public ConnectionLimiter(Limits limits, LongSupplier nanoTime) {
+    public ConnectionLimiter(Limits limits, MemberAddresses members, LongSupplier nanoTime) {
         this.limits = limits;
+        this.members = members;
         this.nanoTime = nanoTime;
         for (Reason reason : Reason.values()) {
             counts.put(reason, new LongAdder());
@@ -202,8 +203,8 @@ public final class ConnectionLimiter implements Connection.Listener {
             if (existing != null) {
                 return existing;
             }
-            tracked =
-                    new TrackedConnection(endPoint, addressOf(endPoint.getRemoteSocketAddress()), nanoTime.getAsLong());
+            tracked = new TrackedConnection(
+                    endPoint, members.classify(endPoint.getRemoteSocketAddress()), nanoTime.getAsLong());
             register(tracked);
             unauthenticated.add(tracked);
             Set<TrackedConnection> sameAddress =
@@ -223,17 +224,12 @@ public final class ConnectionLimiter implements Connection.Listener {
     }
 
     private TrackedConnection oldestOfBusiestAddress() {
-        int most = unauthenticatedByAddress.values().stream()
-                .mapToInt(Set::size)
-                .max()
-                .orElseThrow();
-        return unauthenticated.stream()
-                .filter(each -> unauthenticatedByAddress
-                                .getOrDefault(each.address, Set.of())
-                                .size()
-                        == most)
-                .findFirst()
-                .orElseThrow();
+        return Collections.max(unauthenticated, Comparator.comparingInt(each -> countWithoutPriority(each.address)));
+    }
+
+    private int countWithoutPriority(ClientAddress address) {
+        int count = unauthenticatedByAddress.getOrDefault(address, Set.of()).size();
+        return address.isMember() ? count - ClientAddress.PRIORITY_CONNECTIONS : count;
     }
 
     /** Marks an unauthenticated connection as most recently used. */
@@ -291,12 +287,6 @@ public final class ConnectionLimiter implements Connection.Listener {
         return outer;
     }
 
-    static String addressOf(SocketAddress remote) {
-        return remote instanceof InetSocketAddress inet && inet.getAddress() != null
-                ? inet.getAddress().getHostAddress()
-                : String.valueOf(remote);
-    }
-
     /** Marks the connection as in use until the response is complete. */
     private void onRequest(Request request, Response response) {
         if (!(request.getConnectionMetaData().getAttribute(TRACKED) instanceof TrackedConnection tracked)) {
@@ -342,7 +332,7 @@ public final class ConnectionLimiter implements Connection.Listener {
     boolean admit(Object owner, EndPoint endPoint) {
         boolean isAdmitted = assign(owner, endPoint, limits.perOwner());
         if (!isAdmitted) {
-            count(Reason.TOO_MANY_OF_MEMBER, addressOf(endPoint.getRemoteSocketAddress()));
+            count(Reason.TOO_MANY_OF_MEMBER, members.classify(endPoint.getRemoteSocketAddress()));
         }
         return isAdmitted;
     }
@@ -382,7 +372,7 @@ public final class ConnectionLimiter implements Connection.Listener {
         tracked.endPoint.close();
     }
 
-    private void count(Reason reason, String address) {
+    private void count(Reason reason, ClientAddress address) {
         Objects.requireNonNull(counts.get(reason)).increment();
         log.forReason(reason).warn("rejected connection from {}: {}", address, reason.text);
     }

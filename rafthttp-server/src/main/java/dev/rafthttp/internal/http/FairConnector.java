@@ -38,13 +38,19 @@ public class FairConnector extends ServerConnector {
     private final Lock accepting = new ReentrantLock();
     private final Executor authenticated;
     private final UnauthenticatedExecutor unauthenticated;
+    private final MemberAddresses members;
 
     /** @param authenticated serves the connections that a {@link ConnectionLimiter} has assigned to an owner */
     public FairConnector(
-            Server server, Executor authenticated, UnauthenticatedExecutor unauthenticated, ConnectionFactory http) {
+            Server server,
+            Executor authenticated,
+            UnauthenticatedExecutor unauthenticated,
+            MemberAddresses members,
+            ConnectionFactory http) {
         super(server, task -> dispatch(task, server.getThreadPool()), null, null, 1, 1, http);
         this.authenticated = authenticated;
         this.unauthenticated = unauthenticated;
+        this.members = members;
         setAcceptQueueSize(BACKLOG);
     }
 
@@ -95,7 +101,7 @@ public class FairConnector extends ServerConnector {
     @Override
     protected SocketChannelEndPoint newEndPoint(SocketChannel channel, ManagedSelector selector, SelectionKey key) {
         SocketChannelEndPoint endPoint =
-                new AcceptedEndPoint(channel, selector, key, getScheduler(), authenticated, unauthenticated);
+                new AcceptedEndPoint(channel, selector, key, getScheduler(), authenticated, unauthenticated, members);
         endPoint.setIdleTimeout(getIdleTimeout());
         return endPoint;
     }

@@ -87,14 +87,19 @@ public final class ServerTls {
     /**
      * Wraps a handler to close the connections of {@linkplain ClientTrust untrusted} clients. Each closed connection is
      * counted as a failed handshake.
+     *
+     * @param members receives the address of each client whose certificate is accepted
      */
-    public Handler before(Handler handler) {
+    public Handler before(Handler handler, MemberAddresses members) {
         return new Handler.Wrapper(handler) {
             @Override
             public boolean handle(Request request, Response response, Callback callback) throws Exception {
                 ConnectionMetaData connection = request.getConnectionMetaData();
                 Optional<String> reason = trust.rejectionReason(connection);
                 if (reason.isEmpty()) {
+                    if (tls.getNeedClientAuth()) {
+                        members.addCertified(connection.getRemoteSocketAddress());
+                    }
                     return super.handle(request, response, callback);
                 }
                 SSLException untrusted = new SSLException(reason.get());

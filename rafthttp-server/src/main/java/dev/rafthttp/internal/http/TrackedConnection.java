@@ -10,8 +10,7 @@ final class TrackedConnection {
 
     final EndPoint endPoint;
 
-    /** The remote IP address. */
-    final String address;
+    final ClientAddress address;
 
     /** The owner, or null if unauthenticated. Guarded by {@link ConnectionLimiter}. */
     @Nullable Object owner;
@@ -26,7 +25,7 @@ final class TrackedConnection {
     private volatile long headersStartNanos;
     private volatile boolean readingHeaders = true;
 
-    TrackedConnection(EndPoint endPoint, String address, long nowNanos) {
+    TrackedConnection(EndPoint endPoint, ClientAddress address, long nowNanos) {
         this.endPoint = endPoint;
         this.address = address;
         this.headersStartNanos = nowNanos;

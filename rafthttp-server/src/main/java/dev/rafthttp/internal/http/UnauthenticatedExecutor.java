@@ -2,6 +2,9 @@ package dev.rafthttp.internal.http;
 
 import dev.rafthttp.internal.util.LimitedExecutor;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,8 +18,10 @@ import org.jspecify.annotations.Nullable;
  * Runs the work of connections whose client is not known yet, on a fixed number of a pool's threads. However many such
  * connections there are, the rest of the pool and a share of the CPU remain for the members. See docs/adr/0017.
  *
- * <p>A member's new connection is unauthenticated too, and must get through a flood. Tasks are therefore queued by the
- * client's address and the connection's {@link Stage}, and the queues are served in round-robin order.
+ * <p>A member's new connection is unauthenticated too, and must get through both a flood and a crowd of other members.
+ * Each task is one <em>turn</em> of a connection, and waits in the queue for its address and {@link Stage}. Members'
+ * addresses are served first, and among equals, started handshakes. Queues of the same priority are served in
+ * round-robin order.
  *
  * <p>Thread-safe. State is guarded by this object's monitor, which is never held while running a task.
  */
@@ -24,8 +29,21 @@ public final class UnauthenticatedExecutor {
     /** The number of threads for handshakes and requests. With two, one slow task does not stall all others. */
     static final int THREADS = 2;
 
+    /**
+     * The number of turns in which a connection counts as a handshake. A member needs two or three, and more if its
+     * certificate chain is long or arrives in pieces.
+     */
+    static final int HANDSHAKE_TURNS = 8;
+
+    /** One in this many turns ignores the priorities, so that no client with priority can lock out those without. */
+    static final int ROUND_ROBIN_INTERVAL = 4;
+
     /** The number of accepted sockets that may wait to be opened. The connection limits do not count them yet. */
     private static final int MAX_OPENING = 32;
+
+    private static final Comparator<QueueKey> PRIORITY = Comparator.<QueueKey, Boolean>comparing(
+                    key -> key.address.isMember())
+            .thenComparing(key -> key.stage == Stage.STARTED);
 
     /** The executor whose limit the current thread counts against. */
     private static final ThreadLocal<@Nullable UnauthenticatedExecutor> CURRENT = new ThreadLocal<>();
@@ -34,27 +52,57 @@ public final class UnauthenticatedExecutor {
     private final Executor lifecycle;
     private final Semaphore opening = new Semaphore(MAX_OPENING);
 
-    /** The non-empty queues, starting with the one to serve next. */
+    /** The non-empty queues, starting with the one that has waited longest. */
     private final Map<QueueKey, Deque<Task>> queues = new LinkedHashMap<>();
 
     private int threads;
+    private long totalTurns;
 
-    /** How much work a connection has caused. */
-    enum Stage {
+    /** How many turns a connection has had. */
+    private enum Stage {
         /**
-         * Nothing has been read yet. The newest connection is served first. Hundreds of handshakes take longer than a
-         * dial may, so in arrival order, a member that shares their address would time out on every attempt.
+         * None. The newest connection is served first. Hundreds of handshakes take longer than a dial may, so in
+         * arrival order, a member that shares their address would time out on every attempt.
          */
         NEW,
-        /** The connection has had a turn. Its TLS handshake does not wait behind the new connections again. */
+        /** A few. Its handshake finishes before another begins, because otherwise all of them might time out. */
         STARTED,
-        /** The connection used up its previous turn. It does not delay new connections from its address. */
-        BUSY
+        /** More than a handshake needs. It does not delay new connections from its address. */
+        OLD
     }
 
-    private record QueueKey(Stage stage, String address) {}
+    private record QueueKey(ClientAddress address, Stage stage) {}
 
-    private record Task(Object connection, Runnable action) {}
+    private record Task(Client client, Runnable action) {}
+
+    /** The executor of one connection. */
+    final class Client implements Executor {
+        private final ClientAddress address;
+        private long turns;
+
+        private Client(ClientAddress address) {
+            this.address = address;
+        }
+
+        @Override
+        public void execute(Runnable action) {
+            if (enqueue(new Task(this, action))) {
+                startNext();
+            }
+        }
+
+        /**
+         * Moves the tasks of the closed connection, which only have to release its buffers, to the {@link #lifecycle}
+         * thread. The connection limits therefore also bound the queues.
+         */
+        void onClosed() {
+            removeTasksOf(this).forEach(task -> lifecycle.execute(task.action));
+        }
+
+        private Stage stage() {
+            return turns == 0 ? Stage.NEW : turns < HANDSHAKE_TURNS ? Stage.STARTED : Stage.OLD;
+        }
+    }
 
     /** @param pool must accept all tasks while a connector is running */
     public UnauthenticatedExecutor(Executor pool) {
@@ -74,16 +122,28 @@ public final class UnauthenticatedExecutor {
         }
     }
 
-    void execute(Object connection, String address, Stage stage, Runnable action) {
-        synchronized (this) {
-            queues.computeIfAbsent(new QueueKey(stage, address), any -> new ArrayDeque<>())
-                    .add(new Task(connection, action));
-            if (threads == THREADS) {
-                return;
-            }
-            threads++;
+    Client newClient(ClientAddress address) {
+        return new Client(address);
+    }
+
+    /** Returns whether a thread was free, in which case the caller must start it. */
+    private synchronized boolean enqueue(Task task) {
+        ClientAddress address = task.client.address;
+        Stage stage = task.client.stage();
+        Deque<Task> queue = queue(address, stage);
+        queue.add(task);
+        if (address.isMember() && queue.size() > ClientAddress.PRIORITY_CONNECTIONS) {
+            queue(address.withoutPriority(), stage).add(queue.removeFirst());
         }
-        startNext();
+        if (threads == THREADS) {
+            return false;
+        }
+        threads++;
+        return true;
+    }
+
+    private Deque<Task> queue(ClientAddress address, Stage stage) {
+        return queues.computeIfAbsent(new QueueKey(address, stage), any -> new ArrayDeque<>());
     }
 
     /** Submits each task separately. A worker that drained the queues could keep the last thread of a small pool. */
@@ -108,13 +168,31 @@ public final class UnauthenticatedExecutor {
             threads--;
             return null;
         }
-        QueueKey key = queues.keySet().iterator().next();
+        totalTurns++;
+        QueueKey key = totalTurns % ROUND_ROBIN_INTERVAL == 0
+                ? queues.keySet().iterator().next()
+                : Collections.max(queues.keySet(), PRIORITY);
         Deque<Task> queue = Objects.requireNonNull(queues.remove(key));
         Task task = key.stage == Stage.NEW ? queue.removeLast() : queue.removeFirst();
         if (!queue.isEmpty()) {
             queues.put(key, queue);
         }
+        task.client.turns++;
         return task;
+    }
+
+    private synchronized List<Task> removeTasksOf(Client client) {
+        List<Task> removed = new ArrayList<>();
+        for (ClientAddress address : List.of(client.address, client.address.withoutPriority())) {
+            for (Stage stage : Stage.values()) {
+                queues.computeIfPresent(new QueueKey(address, stage), (key, queue) -> {
+                    queue.stream().filter(task -> task.client == client).forEach(removed::add);
+                    queue.removeAll(removed);
+                    return queue.isEmpty() ? null : queue;
+                });
+            }
+        }
+        return removed;
     }
 
     /** Returns the one additional thread that opens and closes connections, which is cheap and does not block. */
@@ -126,30 +204,5 @@ public final class UnauthenticatedExecutor {
     void awaitCapacity() throws InterruptedException {
         opening.acquire();
         lifecycle.execute(opening::release);
-    }
-
-    /**
-     * Moves a closed connection's tasks, which only have to release its buffers, to the {@link #lifecycle} thread. The
-     * connection limits therefore also bound the queues.
-     */
-    void onClosed(Object connection, String address) {
-        for (Stage stage : Stage.values()) {
-            removeAll(new QueueKey(stage, address), connection).forEach(task -> lifecycle.execute(task.action));
-        }
-    }
-
-    private synchronized List<Task> removeAll(QueueKey key, Object connection) {
-        Deque<Task> queue = queues.get(key);
-        if (queue == null) {
-            return List.of();
-        }
-        List<Task> removed = queue.stream()
-                .filter(task -> task.connection.equals(connection))
-                .toList();
-        removed.forEach(queue::remove);
-        if (queue.isEmpty()) {
-            queues.remove(key);
-        }
-        return removed;
     }
 }

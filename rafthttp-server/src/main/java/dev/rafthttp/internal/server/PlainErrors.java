@@ -17,9 +17,7 @@ public final class PlainErrors implements Request.Handler {
     public boolean handle(Request request, Response response, Callback callback) {
         int status = response.getStatus();
         String text = status + " " + HttpStatus.getMessage(status) + "\n";
-        // For an unknown path, Jetty's default servlet responds to a POST with 405, whereas Go's server responds with
-        // 404 for every method.
-        if (status == HttpStatus.NOT_FOUND_404 || status == HttpStatus.METHOD_NOT_ALLOWED_405) {
+        if (status == HttpStatus.NOT_FOUND_404) {
             RejectionReason unknown = RejectionReason.ofUnknownPath(
                     String.valueOf(request.getHttpURI().getPath()));
             response.setStatus(unknown.status());

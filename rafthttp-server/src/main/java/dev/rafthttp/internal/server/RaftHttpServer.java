@@ -2,6 +2,7 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.http.HttpConnections;
+import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.http.UnauthenticatedExecutor;
 import dev.rafthttp.internal.jetty.Selectors;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
@@ -18,7 +19,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
-import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.NetworkConnector;
@@ -47,10 +47,8 @@ public final class RaftHttpServer implements AutoCloseable {
     /** Minimum ratio of the idle timeout to the stream timeout, so that Jetty never closes a live stream. */
     private static final int IDLE_STREAM_TIMEOUTS = 4;
 
-    private static final PlainErrors ERRORS = new PlainErrors();
-
     private final TransportConfig config;
-    private final RaftServlets servlets;
+
     private final TransportRuntime runtime;
     private final Clock clock;
     private final List<InetSocketAddress> addresses;
@@ -71,10 +69,11 @@ public final class RaftHttpServer implements AutoCloseable {
             TransportRuntime runtime,
             HttpConnections connections,
             RaftServlets servlets,
+            MemberAddresses members,
             List<InetSocketAddress> addresses) {
         this.runtime = runtime;
         this.config = runtime.environment().config();
-        this.servlets = servlets;
+
         this.clock = runtime.environment().scheduler();
         this.addresses = List.copyOf(addresses);
         UnauthenticatedExecutor unauthenticated =
@@ -84,6 +83,7 @@ public final class RaftHttpServer implements AutoCloseable {
                 .map(context -> new PeerConnectors(
                         connections,
                         unauthenticated,
+                        members,
                         http(),
                         idleTimeout(config),
                         config.access(),
@@ -92,12 +92,13 @@ public final class RaftHttpServer implements AutoCloseable {
                 .orElseGet(() -> new PeerConnectors(
                         connections,
                         unauthenticated,
+                        members,
                         http(),
                         idleTimeout(config),
                         config.access(),
                         runtime.tls().filter(files -> !config.isListenerPlain()),
                         clock::nanoTime));
-        this.inFlightPosts = new InFlightPosts(handler());
+        this.inFlightPosts = new InFlightPosts(servlets.newContext());
     }
 
     /**
@@ -111,7 +112,7 @@ public final class RaftHttpServer implements AutoCloseable {
         }
         Server server = new Server(runtime.threads(), runtime.newJettyScheduler(), SharedBufferPool.INSTANCE);
         server.setHandler(connectors.before(inFlightPosts));
-        server.setErrorHandler(ERRORS);
+        server.setErrorHandler(new PlainErrors());
         List<URI> boundUrls = new ArrayList<>();
         try {
             for (InetSocketAddress address : addresses) {
@@ -138,13 +139,6 @@ public final class RaftHttpServer implements AutoCloseable {
         }
         urls = bound;
         LOG.info("member {} listening on {}{}", config.memberId(), urls, connectors.clientAuthDescription());
-    }
-
-    private ServletContextHandler handler() {
-        ServletContextHandler context = new ServletContextHandler("/");
-        context.setErrorHandler(ERRORS);
-        servlets.addTo(context);
-        return context;
     }
 
     private static HttpConfiguration http() {

@@ -51,6 +51,17 @@ public final class RaftServlets {
     }
 
     /**
+     * Returns a context with only these servlets, which leaves all other paths to the server's error handler. Jetty's
+     * default servlet must not serve them: it inherits {@code doTrace}, which blocks until the client reads.
+     */
+    public ServletContextHandler newContext() {
+        ServletContextHandler context = new ServletContextHandler("/");
+        context.getServletHandler().setEnsureDefaultServlet(false);
+        addTo(context);
+        return context;
+    }
+
+    /**
      * Mounts the servlets.
      *
      * @param context a context at the root path, where peers expect {@code /raft}. The server's idle timeout must

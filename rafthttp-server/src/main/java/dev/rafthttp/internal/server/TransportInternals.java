@@ -4,6 +4,7 @@ import dev.rafthttp.RaftTransport;
 import dev.rafthttp.internal.client.PeerControl;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.http.HttpConnections;
+import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
 
@@ -35,4 +36,7 @@ public interface TransportInternals extends RaftTransport {
 
     /** Returns the servlets, for a server that enforces the connection limits itself. */
     RaftServlets servlets();
+
+    /** Returns the addresses to which such a server gives priority. */
+    MemberAddresses memberAddresses();
 }

@@ -25,7 +25,9 @@ class ConnectionLimiterTest {
     private static final AccessLimits LIMITS = new AccessLimits(32, 8, Duration.ofSeconds(10), 0);
 
     private final AtomicLong nanos = new AtomicLong();
-    private ConnectionLimiter limiter = new ConnectionLimiter(ConnectionLimiter.Limits.of(LIMITS, 0), nanos::get);
+    private final MemberAddresses members = MemberAddresses.none();
+    private ConnectionLimiter limiter =
+            new ConnectionLimiter(ConnectionLimiter.Limits.of(LIMITS, 0), members, nanos::get);
 
     /** A fake connection from the given address. */
     private final class FakeConnection extends AbstractConnection {
@@ -82,8 +84,8 @@ class ConnectionLimiterTest {
 
     @Test
     void shouldLeaveRoomForStreamsWhenManyMembersForwardRequests() {
-        limiter =
-                new ConnectionLimiter(new ConnectionLimiter.Limits(32, 8, 8, 2, Duration.ofSeconds(10), 0), nanos::get);
+        limiter = new ConnectionLimiter(
+                new ConnectionLimiter.Limits(32, 8, 8, 2, Duration.ofSeconds(10), 0), members, nanos::get);
         for (int i = 0; i < 40; i++) {
             limiter.admitCertified(new MemberId(1 + i / 8), new FakeConnection("10.0.0.1").getEndPoint());
         }
@@ -103,6 +105,29 @@ class ConnectionLimiterTest {
                 .startsWith(false, true)
                 .doesNotContainSequence(true, false);
         assertThat(limiter.count(Reason.TOO_MANY)).isOne();
+    }
+
+    @Test
+    void shouldKeepHandshakesOfMemberAddressWhenFloodHasOneConnectionPerAddress() {
+        members.addCertified(new InetSocketAddress("10.0.1.1", 1));
+        List<FakeConnection> handshakes = connect(3, "10.0.1.1");
+
+        for (int i = 1; i <= 100; i++) {
+            connect(1, "10.0.0." + i);
+        }
+
+        assertThat(handshakes).allMatch(FakeConnection::isOpen);
+    }
+
+    @Test
+    void shouldEvictFromIpv6NetworkAsFromOneAddress() {
+        FakeConnection other = new FakeConnection("10.0.0.1");
+
+        for (int i = 1; i <= 100; i++) {
+            connect(1, "2001:db8::" + i);
+        }
+
+        assertThat(other.isOpen()).isTrue();
     }
 
     @Test

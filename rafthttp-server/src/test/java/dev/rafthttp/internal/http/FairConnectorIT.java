@@ -31,7 +31,8 @@ class FairConnectorIT {
     @Test
     void shouldCloseConnectionsAcceptedDuringStop() throws Exception {
         for (int i = 0; i < 50; i++) {
-            FairConnector stopping = new FairConnector(server, pool, unauthenticated, new HttpConnectionFactory());
+            FairConnector stopping = new FairConnector(
+                    server, pool, unauthenticated, MemberAddresses.none(), new HttpConnectionFactory());
             stopping.bind(ANY_PORT);
             server.addConnector(stopping);
             stopping.start();

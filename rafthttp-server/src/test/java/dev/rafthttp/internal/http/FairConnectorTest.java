@@ -146,8 +146,9 @@ class FairConnectorTest {
     void shouldAcceptAgainAfterFailure() throws Exception {
         AtomicBoolean hasFailed = new AtomicBoolean();
         try (LogLines log = LogLines.named(FairConnector.class.getName())) {
-            FairConnector connector =
-                    serve(new FairConnector(server, pool, unauthenticated, new HttpConnectionFactory()) {
+            FairConnector connector = serve(
+                    new FairConnector(
+                            server, pool, unauthenticated, MemberAddresses.none(), new HttpConnectionFactory()) {
                         @Override
                         protected void acceptNext() throws IOException {
                             if (!hasFailed.getAndSet(true)) {
@@ -168,7 +169,8 @@ class FairConnectorTest {
     }
 
     private FairConnector serve() throws Exception {
-        return serve(new FairConnector(server, pool, unauthenticated, new HttpConnectionFactory()));
+        return serve(
+                new FairConnector(server, pool, unauthenticated, MemberAddresses.none(), new HttpConnectionFactory()));
     }
 
     private FairConnector serve(FairConnector connector) throws Exception {

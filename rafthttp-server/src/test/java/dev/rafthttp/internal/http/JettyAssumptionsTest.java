@@ -272,7 +272,8 @@ class JettyAssumptionsTest {
     }
 
     private FairConnector connector(ConnectionFactory... factories) throws IOException {
-        FairConnector connector = new FairConnector(server, pool, new UnauthenticatedExecutor(pool), factories[0]);
+        FairConnector connector = new FairConnector(
+                server, pool, new UnauthenticatedExecutor(pool), MemberAddresses.none(), factories[0]);
         connector.setConnectionFactories(List.of(factories));
         connector.bind(new InetSocketAddress(LOOPBACK, 0));
         server.addConnector(connector);

@@ -68,6 +68,7 @@ class MalformedRequestGuardTest {
                 server,
                 server.getThreadPool(),
                 new UnauthenticatedExecutor(server.getThreadPool()),
+                MemberAddresses.none(),
                 new HttpConnectionFactory(http));
         connector.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         connector.addEventListener(new Connection.Listener() {

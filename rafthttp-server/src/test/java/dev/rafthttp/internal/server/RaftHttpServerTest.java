@@ -12,6 +12,7 @@ import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.http.HttpConnections;
+import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.testkit.FreeUrls;
@@ -55,7 +56,8 @@ class RaftHttpServerTest {
     }
 
     private RaftHttpServer server(InetSocketAddress... addresses) {
-        return new RaftHttpServer(runtime, HttpConnections.DEFAULT, member.servlets(), List.of(addresses));
+        return new RaftHttpServer(
+                runtime, HttpConnections.DEFAULT, member.servlets(), MemberAddresses.none(), List.of(addresses));
     }
 
     private static InetSocketAddress free() {

@@ -15,6 +15,7 @@ import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.http.HttpConnections;
+import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.peer.Peer;
@@ -129,7 +130,11 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
         runtime.start();
         addPeer(peer);
         server = new RaftHttpServer(
-                runtime, HttpConnections.DEFAULT, servlets(), List.of(new InetSocketAddress("127.0.0.1", 0)));
+                runtime,
+                HttpConnections.DEFAULT,
+                servlets(),
+                MemberAddresses.none(),
+                List.of(new InetSocketAddress("127.0.0.1", 0)));
         server.bind();
         server.start();
     }

@@ -13,6 +13,7 @@ import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.http.HttpConnections;
+import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.tls.TlsMaterial;
@@ -60,7 +61,11 @@ class TlsReloadTest {
                 .tls(files));
         runtime = new TransportRuntime(config, new RecordingCallback(), List.of(), TransportHooks.NONE);
         server = new RaftHttpServer(
-                runtime, HttpConnections.DEFAULT, member.servlets(), List.of(new InetSocketAddress("127.0.0.1", 0)));
+                runtime,
+                HttpConnections.DEFAULT,
+                member.servlets(),
+                MemberAddresses.none(),
+                List.of(new InetSocketAddress("127.0.0.1", 0)));
         runtime.start();
         server.bind();
         server.start();

@@ -17,7 +17,6 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
-import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.eclipse.jetty.io.AbstractEndPoint;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
@@ -27,6 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -68,9 +68,8 @@ class UnreadResponsesIT {
         connector.setAcceptedSendBufferSize(1024);
         connector.setIdleTimeout(Duration.ofMinutes(5).toMillis());
         jetty.addConnector(connector);
-        ServletContextHandler context = new ServletContextHandler("/");
-        member.servlets().addTo(context);
-        jetty.setHandler(context);
+        jetty.setHandler(member.servlets().newContext());
+        jetty.setErrorHandler(new PlainErrors());
         jetty.start();
         url = URI.create("http://127.0.0.1:" + connector.getLocalPort());
         Socket socket = new Socket();
@@ -113,6 +112,30 @@ class UnreadResponsesIT {
         start(dialect);
 
         client.send(request.with(UNREAD, "1").bytes());
+
+        assertThatNothingIsBlocked();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "TRACE, /x",
+        "OPTIONS, /x",
+        "HEAD, /x",
+        "POST, /x",
+        "PATCH, /",
+        "OPTIONS, *",
+        "GET, /WEB-INF/x",
+        "TRACE, /raft",
+        "TRACE, /raft/x",
+        "TRACE, /raft/stream",
+        "TRACE, /raft/snapshot",
+        "TRACE, /raft/snapshot/uploads",
+        "TRACE, /members"
+    })
+    void shouldNotBlockWhateverTheMethodAndPath(String method, String path) throws Exception {
+        start(Dialect.PUSH);
+
+        client.send(new Request(method, path).with(UNREAD, "1").bytes());
 
         assertThatNothingIsBlocked();
     }

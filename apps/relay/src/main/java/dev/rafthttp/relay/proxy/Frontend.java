@@ -3,6 +3,7 @@ package dev.rafthttp.relay.proxy;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.http.FieldLimit;
+import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.jetty.Selectors;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.net.UrlHost;
@@ -58,7 +59,13 @@ final class Frontend implements AutoCloseable {
      * @param tls the TLS configuration for all URLs, if any
      * @param access the connection limits for members and unauthenticated clients
      */
-    Frontend(RelayThreads threads, MemberGuard guard, Duration grace, Optional<TlsReloader> tls, AccessLimits access) {
+    Frontend(
+            RelayThreads threads,
+            MemberAddresses members,
+            MemberGuard guard,
+            Duration grace,
+            Optional<TlsReloader> tls,
+            AccessLimits access) {
         jetty = new Server(threads.pool(), threads.newJettyScheduler(), SharedBufferPool.INSTANCE);
         // Disable Jetty's graceful stop, which would also wait for idle connections. close() waits for in-flight
         // requests instead.
@@ -70,6 +77,7 @@ final class Frontend implements AutoCloseable {
         peers = new PeerConnectors(
                 FieldLimit.CONNECTIONS,
                 threads.unauthenticated(),
+                members,
                 http(),
                 KEEP_ALIVE_TIMEOUT,
                 access,

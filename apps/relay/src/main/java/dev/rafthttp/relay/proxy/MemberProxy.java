@@ -34,7 +34,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
-import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -99,8 +98,6 @@ public final class MemberProxy implements AutoCloseable {
         traffic.streamsOf(member.id()).forEach(builder::listener);
         this.transport = builder.listener(events.snapshotsOf(member.id())).build(messages);
         this.internals = Internals.of(transport);
-        ServletContextHandler servlets = new ServletContextHandler("/");
-        internals.servlets().addTo(servlets);
 
         this.guard = new MemberGuard(member.id(), topology, paths);
         this.forwarder = new Forwarder(
@@ -114,7 +111,7 @@ public final class MemberProxy implements AutoCloseable {
                 relay,
                 internals.runtime().tls(),
                 topology.forwardProxyTo(member.id()));
-        Handler routed = new Router(paths, servlets, forwarder);
+        Handler routed = new Router(paths, internals.servlets().newContext(), forwarder);
         Handler guarded = new LoopGuard(relay, isOwn, member.id(), routed);
         Handler watched = new RejectionReporter(
                 member.id(), paths, traffic, events, sender -> markAlive(sender, traffic), guarded);
@@ -122,6 +119,7 @@ public final class MemberProxy implements AutoCloseable {
         guard.setHandler(wrapper.apply(watched));
         this.frontend = new Frontend(
                 threads,
+                internals.memberAddresses(),
                 guard,
                 grace,
                 internals.runtime().tls().filter(files -> !topology.areListenersPlain()),

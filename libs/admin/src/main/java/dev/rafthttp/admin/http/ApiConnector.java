@@ -1,6 +1,7 @@
 package dev.rafthttp.admin.http;
 
 import dev.rafthttp.internal.http.FairConnector;
+import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.http.UnauthenticatedExecutor;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
@@ -23,7 +24,7 @@ final class ApiConnector extends FairConnector {
 
     ApiConnector(
             Server server, Executor authenticated, UnauthenticatedExecutor unauthenticated, ConnectionFactory http) {
-        super(server, authenticated, unauthenticated, http);
+        super(server, authenticated, unauthenticated, MemberAddresses.none(), http);
     }
 
     /** Binds a Unix socket. The connector never deletes its file. */

@@ -6,6 +6,7 @@ import dev.rafthttp.admin.config.SidecarAddress;
 import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.internal.http.ConnectionLimiter;
 import dev.rafthttp.internal.http.ConnectionLimiter.Limits;
+import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.http.ServerTls;
 import dev.rafthttp.internal.http.UnauthenticatedExecutor;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
@@ -160,6 +161,7 @@ public final class ApiServer implements AutoCloseable {
         int unauthenticated = Math.max(1, connections / 2);
         ConnectionLimiter limiter = new ConnectionLimiter(
                 new Limits(Integer.MAX_VALUE, unauthenticated, unauthenticated, connections, HEADER_TIMEOUT, 0),
+                MemberAddresses.none(),
                 System::nanoTime);
         Executor requestThreads = new LimitedExecutor(threads, REQUEST_THREADS);
         requests = new GracefulHandler(guards.apply(new ApiAdmission(connections, requestThreads, api)));

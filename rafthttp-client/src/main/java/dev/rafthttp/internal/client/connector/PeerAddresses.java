@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -101,14 +102,21 @@ public final class PeerAddresses implements SocketAddressResolver {
 
     @Override
     public void resolve(String host, int port, Map<String, Object> context, Promise<List<InetSocketAddress>> promise) {
-        if (UrlHost.isLiteral(host)) {
-            InetSocketAddress address = new InetSocketAddress(host, port);
-            if (!address.isUnresolved()) {
-                promise.succeeded(List.of(address));
-                return;
-            }
-        }
-        nameOf(host).resolve(port, promise);
+        literal(host)
+                .ifPresentOrElse(
+                        address -> promise.succeeded(List.of(new InetSocketAddress(address, port))),
+                        () -> nameOf(host).resolve(port, promise));
+    }
+
+    /** Returns a host's last resolved addresses. If there are none, starts a lookup for the benefit of later calls. */
+    public List<InetAddress> known(String host) {
+        return literal(host).map(List::of).orElseGet(() -> nameOf(host).known());
+    }
+
+    private static Optional<InetAddress> literal(String host) {
+        return UrlHost.isLiteral(host)
+                ? Optional.ofNullable(new InetSocketAddress(host, 0).getAddress())
+                : Optional.empty();
     }
 
     private synchronized Name nameOf(String host) {
@@ -150,6 +158,16 @@ public final class PeerAddresses implements SocketAddressResolver {
                 // remain pending and block all later lookups of this name.
                 resolved(List.of(), e);
             }
+        }
+
+        List<InetAddress> known() {
+            synchronized (this) {
+                if (!cached.isEmpty() || lookupInFlight) {
+                    return cached;
+                }
+            }
+            resolve(0, Promise.noop());
+            return List.of();
         }
 
         private void lookUp() {

@@ -66,6 +66,18 @@ class PeerAddressesTest {
     }
 
     @Test
+    void shouldKnowAddressesOfNameThatWasNeverDialed() {
+        records.put("etcd-0", "10.0.0.1");
+        assertThat(addresses.known("etcd-0")).isEmpty();
+
+        completeLookup();
+
+        assertThat(addresses.known("etcd-0")).map(InetAddress::getHostAddress).containsExactly("10.0.0.1");
+        assertThat(addresses.known("10.0.0.2")).map(InetAddress::getHostAddress).containsExactly("10.0.0.2");
+        assertThat(lookups).isEmpty();
+    }
+
+    @Test
     void shouldResolveAgainForEachDial() {
         records.put("etcd-0", "10.0.0.1");
         Dial before = dial("etcd-0");

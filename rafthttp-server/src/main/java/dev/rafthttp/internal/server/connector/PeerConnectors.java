@@ -6,6 +6,7 @@ import dev.rafthttp.internal.http.ConnectionLimiter;
 import dev.rafthttp.internal.http.ConnectionLimiter.Limits;
 import dev.rafthttp.internal.http.FairConnector;
 import dev.rafthttp.internal.http.HttpConnections;
+import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.http.ServerTls;
 import dev.rafthttp.internal.http.UnauthenticatedExecutor;
 import dev.rafthttp.internal.jetty.TrustSweep;
@@ -38,6 +39,7 @@ public final class PeerConnectors {
 
     private final HttpConnections connections;
     private final UnauthenticatedExecutor unauthenticated;
+    private final MemberAddresses members;
     private final HttpConfiguration http;
     private final Duration idleTimeout;
     private final Optional<ServerTls> tls;
@@ -53,6 +55,7 @@ public final class PeerConnectors {
     public PeerConnectors(
             HttpConnections connections,
             UnauthenticatedExecutor unauthenticated,
+            MemberAddresses members,
             HttpConfiguration http,
             Duration idleTimeout,
             AccessLimits access,
@@ -61,6 +64,7 @@ public final class PeerConnectors {
         this(
                 connections,
                 unauthenticated,
+                members,
                 http,
                 idleTimeout,
                 access,
@@ -73,6 +77,7 @@ public final class PeerConnectors {
     public PeerConnectors(
             HttpConnections connections,
             UnauthenticatedExecutor unauthenticated,
+            MemberAddresses members,
             HttpConfiguration http,
             Duration idleTimeout,
             AccessLimits access,
@@ -81,6 +86,7 @@ public final class PeerConnectors {
         this(
                 connections,
                 unauthenticated,
+                members,
                 http,
                 idleTimeout,
                 access,
@@ -91,6 +97,7 @@ public final class PeerConnectors {
     private PeerConnectors(
             HttpConnections connections,
             UnauthenticatedExecutor unauthenticated,
+            MemberAddresses members,
             HttpConfiguration http,
             Duration idleTimeout,
             AccessLimits access,
@@ -105,12 +112,13 @@ public final class PeerConnectors {
         this.tls = tls;
         this.connections = connections;
         this.unauthenticated = unauthenticated;
-        this.limiter = new ConnectionLimiter(Limits.of(access, connections.heapBytes()), nanoTime);
+        this.members = members;
+        this.limiter = new ConnectionLimiter(Limits.of(access, connections.heapBytes()), members, nanoTime);
     }
 
     /** Wraps the server's handler to enforce the limits and verify certificates. */
     public Handler before(Handler handler) {
-        return limiter.before(tls.map(outer -> outer.before(handler)).orElse(handler));
+        return limiter.before(tls.map(outer -> outer.before(handler, members)).orElse(handler));
     }
 
     /**
@@ -123,6 +131,7 @@ public final class PeerConnectors {
                 server,
                 server.getThreadPool(),
                 unauthenticated,
+                members,
                 connections.factory().apply(http));
         connector.bind(new InetSocketAddress(host, port));
         tls.ifPresent(outer -> outer.addTo(connector));

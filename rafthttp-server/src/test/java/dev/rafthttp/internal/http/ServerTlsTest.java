@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.server.connector;
+package dev.rafthttp.internal.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -7,8 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.VirtualScheduler;
-import dev.rafthttp.internal.http.HttpConnections;
-import dev.rafthttp.internal.http.UnauthenticatedExecutor;
+import dev.rafthttp.internal.server.connector.PeerConnectors;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.testkit.LogLines;
@@ -17,13 +16,20 @@ import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsVersion;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManagerFactory;
 import org.eclipse.jetty.server.Handler;
@@ -49,6 +55,8 @@ class ServerTlsTest {
 
     private volatile long stepNanos;
 
+    private volatile Executor pool = jetty.getThreadPool();
+    private final MemberAddresses members = MemberAddresses.none();
     private final TestCa ca = new TestCa("ca");
     private final LogLines failures = LogLines.named("dev.rafthttp.internal.http.HandshakeFailureLog");
 
@@ -74,7 +82,8 @@ class ServerTlsTest {
         };
         PeerConnectors connectors = new PeerConnectors(
                 HttpConnections.DEFAULT,
-                new UnauthenticatedExecutor(jetty.getThreadPool()),
+                new UnauthenticatedExecutor(task -> pool.execute(task)),
+                members,
                 new HttpConfiguration(),
                 Duration.ofMinutes(5),
                 AccessLimits.DEFAULT,
@@ -117,6 +126,44 @@ class ServerTlsTest {
             assertThat(half.isClosedByPeer()).isTrue();
             assertThat(get(whole)).isEqualTo(204);
         }
+    }
+
+    @Test
+    void shouldNotRespondToClientHelloWhenClientHasClosedConnection() throws Exception {
+        int port = listen(TlsVersion.TLS_1_2);
+        SSLEngine engine = SSLContext.getDefault().createSSLEngine();
+        engine.setUseClientMode(true);
+        ByteBuffer hello = ByteBuffer.allocate(engine.getSession().getPacketBufferSize());
+        engine.wrap(ByteBuffer.allocate(0), hello);
+        CompletableFuture<Void> clientGone = new CompletableFuture<>();
+        pool = task -> clientGone.thenRunAsync(task, jetty.getThreadPool());
+
+        try (RawConnection gone = RawConnection.to(url(port))) {
+            gone.send(Arrays.copyOf(hello.array(), hello.position())).endOutput();
+            clientGone.complete(null);
+
+            // A handshake record begins with 22, and an alert with 21.
+            assertThat(gone.rest()).doesNotStartWith("\026");
+        }
+    }
+
+    @Test
+    void shouldPrioritizeAddressOnlyAfterAcceptingItsCertificate() throws Exception {
+        int port = listen(TlsVersion.TLS_1_2);
+        InetSocketAddress loopback = new InetSocketAddress("127.0.0.1", 1);
+        PeerTls foreign = new TestCa("other").mutual(directory, "foreign", "127.0.0.1");
+        Files.writeString(foreign.trustedCaFile().orElseThrow(), ca.pem());
+        try (RawConnection client =
+                RawConnection.to(url(port), TlsMaterial.load(foreign).newContext())) {
+            assertThatThrownBy(() -> get(client)).isInstanceOf(UncheckedIOException.class);
+        }
+        assertThat(members.classify(loopback).isMember()).isFalse();
+
+        try (RawConnection client = client(port)) {
+            assertThat(get(client)).isEqualTo(204);
+        }
+
+        assertThat(members.classify(loopback).isMember()).isTrue();
     }
 
     @Test
