@@ -53,7 +53,7 @@ final class NameConstraints {
     /** Returns whether a CA has no name constraints, or the leaf obeys them. */
     static boolean permit(X509Certificate ca, X509Certificate leaf) throws CertificateException {
         Optional<NameConstraints> constraints = of(ca);
-        return constraints.isEmpty() || constraints.get().permit(leaf);
+        return constraints.isEmpty() || constraints.get().permitsNames(leaf);
     }
 
     /**
@@ -63,13 +63,27 @@ final class NameConstraints {
     static void checkIntermediates(List<X509Certificate> path) throws CertificateException {
         X509Certificate leaf = path.get(0);
         for (int i = 1; i < path.size() - 1; i++) {
-            Optional<NameConstraints> constraints = of(path.get(i));
-            if (constraints.isPresent() && !constraints.get().isJdkCorrect(leaf)) {
-                throw new CertificateException("Java " + Runtime.version().feature()
-                        + " cannot apply the IP address name constraints of intermediate CA "
-                        + CertificateNames.describe(path.get(i))
-                        + " to the other address family; use Java 25, or trust that CA instead of its root");
+            Optional<NameConstraints> constraints = of(path.get(i)).filter(NameConstraints::hasRanges);
+            if (constraints.isPresent()
+                    && (crashesJdk(path) || constraints.get().isMisjudged(leaf))) {
+                throw new CertificateException(
+                        "Java " + Runtime.version().feature()
+                                + " cannot apply the IP address name constraints of intermediate CA "
+                                + CertificateNames.describe(path.get(i))
+                                + " to the other address family; use Java 25, or trust the certificate's issuer instead of its root");
             }
+        }
+    }
+
+    /** The JDK also compares the ranges of two CAs with each other, so only a validation reveals every case. */
+    private static boolean crashesJdk(List<X509Certificate> path) {
+        try {
+            PeerTrust.validateBelowAnchor(path);
+            return false;
+        } catch (CertificateException reportedByTheRealValidation) {
+            return false;
+        } catch (IndexOutOfBoundsException otherFamily) {
+            return true;
         }
     }
 
@@ -84,20 +98,25 @@ final class NameConstraints {
         }
     }
 
-    private boolean permit(X509Certificate leaf) throws CertificateException {
-        return otherNames.match(leaf) && addresses(leaf).stream().allMatch(this::permit);
+    private boolean permitsNames(X509Certificate leaf) throws CertificateException {
+        return otherNames.match(leaf) && addresses(leaf).stream().allMatch(this::permitsAddress);
     }
 
-    private boolean permit(byte[] address) {
+    private boolean permitsAddress(byte[] address) {
         return (permitted.isEmpty() || permitted.stream().anyMatch(range -> contains(range, address)))
                 && excluded.stream().noneMatch(range -> contains(range, address));
     }
 
-    private boolean isJdkCorrect(X509Certificate leaf) throws CertificateException {
+    private boolean hasRanges() {
+        return !permitted.isEmpty() || !excluded.isEmpty();
+    }
+
+    /** Without an address among the leaf's names, the JDK matches its common name, which is a different matter. */
+    private boolean isMisjudged(X509Certificate leaf) throws CertificateException {
         try {
-            return allNames.match(leaf) == permit(leaf);
+            return !addresses(leaf).isEmpty() && allNames.match(leaf) != permitsNames(leaf);
         } catch (IndexOutOfBoundsException otherFamily) {
-            return false;
+            return true;
         }
     }
 

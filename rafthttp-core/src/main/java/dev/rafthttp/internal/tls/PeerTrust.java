@@ -189,7 +189,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
                 + CertificateNames.describe(anchor) + ", " + violation);
     }
 
-    private static void validateBelowAnchor(List<X509Certificate> path) throws CertificateException {
+    static void validateBelowAnchor(List<X509Certificate> path) throws CertificateException {
         try {
             PKIXParameters parameters = new PKIXParameters(Set.of(new TrustAnchor(path.get(path.size() - 1), null)));
             parameters.setRevocationEnabled(false);

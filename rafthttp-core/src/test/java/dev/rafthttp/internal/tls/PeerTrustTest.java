@@ -208,6 +208,20 @@ class PeerTrustTest {
         }
     }
 
+    @Test
+    void shouldNameRemedyWhenJdkCannotMergeConstraintsOfIntermediates() {
+        TestCa upper = ca.intermediate("upper");
+        TestCa lower = upper.intermediate("lower");
+        X509Certificate[] chain = {
+            leaf(lower, "peer.example")[0],
+            upper.constrainAddresses(lower, "127.0.0.0/8", "::/0"),
+            ca.constrainAddresses(upper, "::/0", "10.0.0.0/8")
+        };
+
+        assertThat(trusting(ca.certificate()).rejection(chain, false, false).stream())
+                .allMatch(reason -> reason.contains("use Java 25"));
+    }
+
     private static PeerTrust trusting(X509Certificate... cas) {
         return PeerTrust.of(List.of(cas), AllowedPeers.ANY, RevokedCertificates.NONE);
     }

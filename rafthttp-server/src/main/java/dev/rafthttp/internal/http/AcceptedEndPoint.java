@@ -62,8 +62,12 @@ public final class AcceptedEndPoint extends TurnLimitedEndPoint {
         if (isAuthenticated) {
             super.execute(task);
         } else {
-            unauthenticated.execute(task);
+            unauthenticated.execute(task, hasResponded());
         }
+    }
+
+    private boolean hasResponded() {
+        return getConnection().getBytesOut() > 0;
     }
 
     @Override
@@ -83,7 +87,7 @@ public final class AcceptedEndPoint extends TurnLimitedEndPoint {
         if (isAuthenticated) {
             return super.fill(buffer);
         }
-        if (getConnection() instanceof SslConnection tls && tls.getBytesOut() == 0) {
+        if (getConnection() instanceof SslConnection && !hasResponded()) {
             return fillClientHello(buffer);
         }
         if (!buffer.hasRemaining()) {

@@ -39,8 +39,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A connection is unauthenticated until it is {@linkplain #admit assigned to an owner}: a member, or the holder of
  * the API token. When there are too many unauthenticated connections, the least recently used one from the busiest
- * address is closed. The first few connections from a member's address do not count toward that. Owners identify themselves promptly, so they can connect even while other clients hold connections
- * open. Jetty's own limit would stop accepting instead.
+ * address is closed. The first few connections from a member's address do not count toward that. Owners identify
+ * themselves promptly, so they can connect even while other clients hold connections open. Jetty's own limit would stop
+ * accepting instead.
  *
  * <p>Thread-safe. State is guarded by this object's monitor, which is never held while closing a connection.
  */
@@ -223,13 +224,18 @@ public final class ConnectionLimiter implements Connection.Listener {
         return tracked;
     }
 
+    /** Spares members' addresses, unless they hold so many connections that a new address would evict only itself. */
     private TrackedConnection oldestOfBusiestAddress() {
-        return Collections.max(unauthenticated, Comparator.comparingInt(each -> countWithoutPriority(each.address)));
-    }
-
-    private int countWithoutPriority(ClientAddress address) {
-        int count = unauthenticatedByAddress.getOrDefault(address, Set.of()).size();
-        return address.isMember() ? count - ClientAddress.PRIORITY_CONNECTIONS : count;
+        long unknown = unauthenticated.stream()
+                .filter(each -> !each.address.isMember())
+                .count();
+        int spared = unknown > unauthenticated.size() / 4 ? ClientAddress.PRIORITY_CONNECTIONS : 0;
+        return Collections.max(
+                unauthenticated,
+                Comparator.comparingInt(each -> unauthenticatedByAddress
+                                .getOrDefault(each.address, Set.of())
+                                .size()
+                        - (each.address.isMember() ? spared : 0)));
     }
 
     /** Marks an unauthenticated connection as most recently used. */

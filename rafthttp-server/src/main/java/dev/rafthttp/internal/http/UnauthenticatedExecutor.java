@@ -58,17 +58,17 @@ public final class UnauthenticatedExecutor {
     private int threads;
     private long totalTurns;
 
-    /** How many turns a connection has had. */
+    /** How far a connection has got. */
     private enum Stage {
         /**
-         * None. The newest connection is served first. Hundreds of handshakes take longer than a dial may, so in
+         * It has had no turn. The newest connection is served first. Hundreds of handshakes take longer than a dial may, so in
          * arrival order, a member that shares their address would time out on every attempt.
          */
         NEW,
-        /** A few. Its handshake finishes before another begins, because otherwise all of them might time out. */
+        /** Its handshake is half done, and finishes before another begins. Otherwise all of them might time out. */
         STARTED,
-        /** More than a handshake needs. It does not delay new connections from its address. */
-        OLD
+        /** It dribbles, or has had more turns than a handshake needs. It does not delay new connections. */
+        OTHER
     }
 
     private record QueueKey(ClientAddress address, Stage stage) {}
@@ -76,7 +76,7 @@ public final class UnauthenticatedExecutor {
     private record Task(Client client, Runnable action) {}
 
     /** The executor of one connection. */
-    final class Client implements Executor {
+    final class Client {
         private final ClientAddress address;
         private long turns;
 
@@ -84,9 +84,9 @@ public final class UnauthenticatedExecutor {
             this.address = address;
         }
 
-        @Override
-        public void execute(Runnable action) {
-            if (enqueue(new Task(this, action))) {
+        /** @param hasResponse whether the server has written anything. Until then, no work would be wasted */
+        void execute(Runnable action, boolean hasResponse) {
+            if (enqueue(new Task(this, action), hasResponse)) {
                 startNext();
             }
         }
@@ -99,8 +99,11 @@ public final class UnauthenticatedExecutor {
             removeTasksOf(this).forEach(task -> lifecycle.execute(task.action));
         }
 
-        private Stage stage() {
-            return turns == 0 ? Stage.NEW : turns < HANDSHAKE_TURNS ? Stage.STARTED : Stage.OLD;
+        private Stage stage(boolean hasResponse) {
+            if (turns == 0) {
+                return Stage.NEW;
+            }
+            return hasResponse && turns < HANDSHAKE_TURNS ? Stage.STARTED : Stage.OTHER;
         }
     }
 
@@ -127,9 +130,9 @@ public final class UnauthenticatedExecutor {
     }
 
     /** Returns whether a thread was free, in which case the caller must start it. */
-    private synchronized boolean enqueue(Task task) {
+    private synchronized boolean enqueue(Task task, boolean hasResponse) {
         ClientAddress address = task.client.address;
-        Stage stage = task.client.stage();
+        Stage stage = task.client.stage(hasResponse);
         Deque<Task> queue = queue(address, stage);
         queue.add(task);
         if (address.isMember() && queue.size() > ClientAddress.PRIORITY_CONNECTIONS) {

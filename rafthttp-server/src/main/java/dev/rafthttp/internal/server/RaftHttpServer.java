@@ -48,7 +48,6 @@ public final class RaftHttpServer implements AutoCloseable {
     private static final int IDLE_STREAM_TIMEOUTS = 4;
 
     private final TransportConfig config;
-
     private final TransportRuntime runtime;
     private final Clock clock;
     private final List<InetSocketAddress> addresses;
@@ -73,7 +72,6 @@ public final class RaftHttpServer implements AutoCloseable {
             List<InetSocketAddress> addresses) {
         this.runtime = runtime;
         this.config = runtime.environment().config();
-
         this.clock = runtime.environment().scheduler();
         this.addresses = List.copyOf(addresses);
         UnauthenticatedExecutor unauthenticated =

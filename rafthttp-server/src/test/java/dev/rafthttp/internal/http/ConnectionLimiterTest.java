@@ -120,6 +120,16 @@ class ConnectionLimiterTest {
     }
 
     @Test
+    void shouldAdmitNewAddressWhenMemberAddressesHoldAllUnauthenticatedConnections() {
+        for (int i = 1; i <= 4; i++) {
+            members.addCertified(new InetSocketAddress("10.0.1." + i, 1));
+            connect(2, "10.0.1." + i);
+        }
+
+        assertThat(new FakeConnection("10.0.0.1").isOpen()).isTrue();
+    }
+
+    @Test
     void shouldEvictFromIpv6NetworkAsFromOneAddress() {
         FakeConnection other = new FakeConnection("10.0.0.1");
 

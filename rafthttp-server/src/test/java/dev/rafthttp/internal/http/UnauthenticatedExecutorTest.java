@@ -11,6 +11,7 @@ import dev.rafthttp.internal.http.UnauthenticatedExecutor.Client;
 import dev.rafthttp.testkit.ManualExecutor;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -30,7 +31,7 @@ class UnauthenticatedExecutorTest {
     @BeforeEach
     void occupyAllThreads() {
         for (int i = 0; i < THREADS; i++) {
-            executor.newClient(unknown(0)).execute(() -> {});
+            executor.newClient(unknown(0)).execute(() -> {}, false);
         }
     }
 
@@ -72,6 +73,21 @@ class UnauthenticatedExecutorTest {
         });
 
         assertThat(served.lastIndexOf("new") - served.indexOf("new")).isLessThanOrEqualTo(2 * 100);
+    }
+
+    @Test
+    void shouldNotPrioritizeClientsThatHaveSentOnlyPartOfTheirHello() {
+        List<Client> flood = Stream.generate(() -> connect("first byte", unknown(1), 1))
+                .limit(100)
+                .toList();
+        pool.runAll();
+        served.clear();
+
+        flood.forEach(client -> client.execute(() -> served.add("rest"), false));
+        connect("joining", unknown(2), 1);
+        pool.runAll();
+
+        assertThat(served.indexOf("joining")).isLessThanOrEqualTo(THREADS + 1);
     }
 
     @Test
@@ -138,10 +154,13 @@ class UnauthenticatedExecutorTest {
 
     @Test
     void shouldRestoreLimitAfterTasksThrowOrReleaseTheirThread() {
-        executor.newClient(unknown(1)).execute(UnauthenticatedExecutor::releaseCurrentThread);
-        executor.newClient(unknown(1)).execute(() -> {
-            throw new IllegalStateException();
-        });
+        executor.newClient(unknown(1)).execute(UnauthenticatedExecutor::releaseCurrentThread, false);
+        executor.newClient(unknown(1))
+                .execute(
+                        () -> {
+                            throw new IllegalStateException();
+                        },
+                        false);
         assertThatIllegalStateException().isThrownBy(pool::runAll);
 
         List.of("a", "b", "c", "d").forEach(name -> connect(name, unknown(1), 1));
@@ -160,12 +179,14 @@ class UnauthenticatedExecutorTest {
     }
 
     private void submit(Client client, String name, int turns) {
-        client.execute(() -> {
-            served.add(name);
-            if (turns > 1) {
-                submit(client, name, turns - 1);
-            }
-        });
+        client.execute(
+                () -> {
+                    served.add(name);
+                    if (turns > 1) {
+                        submit(client, name, turns - 1);
+                    }
+                },
+                true);
     }
 
     /** Runs the given number of turns, then the action, then all remaining turns. */

@@ -167,7 +167,6 @@ public final class ApiServer implements AutoCloseable {
         requests = new GracefulHandler(guards.apply(new ApiAdmission(connections, requestThreads, api)));
         RejectionLog.addTo(jetty);
         jetty.setHandler(limiter.before(requests));
-
         http.setSendServerVersion(false);
         http.setInputBufferSize(INPUT_BUFFER_BYTES);
         // Disable Jetty's header cache. It uses 100 KiB per connection, and the memory budget does not account for it.
