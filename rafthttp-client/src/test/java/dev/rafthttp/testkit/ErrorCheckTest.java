@@ -15,7 +15,6 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /** Tests the testkit's extensions. They are here because this is the first module with both Jetty and a mailbox. */
 class ErrorCheckTest {
@@ -57,7 +56,7 @@ class ErrorCheckTest {
     @Test
     void shouldFailWhenCapturedLoggerLogsError() {
         try (LogLines log = LogLines.of(ErrorCheckTest.class)) {
-            LOG.atLevel(Level.ERROR).log("peer {} failed", 7);
+            LOG.error("peer {} failed", 7);
             assertThat(log.texts()).hasSize(1);
         }
 

@@ -6,6 +6,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.Log;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.internal.util.Scheduler;
@@ -151,7 +152,7 @@ public final class OutageLog {
             rejections.add(line);
             warn(line);
         } else if (rejections.size() < MAX_REJECTIONS && rejections.add(line)) {
-            LOG.atLevel(info).log("{}", line);
+            Log.at(info, LOG, "{}", line);
         }
     }
 
@@ -182,7 +183,7 @@ public final class OutageLog {
     private void logStart(String line) {
         if (isShutdownExpected && startNanos - gracefulCloseNanos < SHUTDOWN_NANOS) {
             state = State.SHUT_DOWN;
-            LOG.atLevel(info).log("peer {} has shut down", peer);
+            Log.at(info, LOG, "peer {} has shut down", peer);
         } else {
             warn(line);
         }
@@ -212,11 +213,11 @@ public final class OutageLog {
         endGrace();
         long messages = dropped.sumThenReset();
         if (state == State.STARTING) {
-            LOG.atLevel(info).log("connected to peer {}", peer);
+            Log.at(info, LOG, "connected to peer {}", peer);
         } else if (state != State.UNLOGGED) {
             long millis = TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - startNanos);
             String drops = messages == 0 ? "" : " (" + LogText.count(messages, "message") + " dropped)";
-            LOG.atLevel(info).log("connected to peer {} after {} ms{}", peer, millis, drops);
+            Log.at(info, LOG, "connected to peer {} after {} ms{}", peer, millis, drops);
         }
         state = State.CONNECTED;
         isShutdownExpected = false;

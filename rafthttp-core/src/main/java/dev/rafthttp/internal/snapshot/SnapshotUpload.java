@@ -20,6 +20,7 @@ import dev.rafthttp.internal.util.Backoff;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.LimitedExecutor;
+import dev.rafthttp.internal.util.Log;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.spi.Compression;
@@ -512,14 +513,15 @@ final class SnapshotUpload implements SnapshotTransfer {
                 : delivery.group() == Envelope.NO_GROUP ? Level.INFO : Level.DEBUG;
         // Logs the 1st, 2nd, 4th, 8th failure and so on.
         if (Integer.bitCount(++failures) == 1 && accepted != null) {
-            LOG.atLevel(level)
-                    .log(
-                            "snapshot{} to peer {} interrupted at byte {} ({}): {}; resuming",
-                            LogText.ofGroup(delivery.group()),
-                            peer.id(),
-                            offset,
-                            reason.label(),
-                            cause.getMessage());
+            Log.at(
+                    level,
+                    LOG,
+                    "snapshot{} to peer {} interrupted at byte {} ({}): {}; resuming",
+                    LogText.ofGroup(delivery.group()),
+                    peer.id(),
+                    offset,
+                    reason.label(),
+                    cause.getMessage());
         }
     }
 

@@ -12,6 +12,7 @@ import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
 import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LimitedExecutor;
+import dev.rafthttp.internal.util.Log;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import java.io.IOException;
@@ -193,13 +194,14 @@ public final class Uploads {
         }
         freeSlot(sender, own.stream().filter(InboundUpload::isTransferring).toList());
         // Log group snapshots at DEBUG, because a rejoining member may receive thousands of them.
-        LOG.atLevel(offer.group() == Envelope.NO_GROUP ? Level.INFO : Level.DEBUG)
-                .log(
-                        "receiving snapshot{} at term {}, index {} from member {}",
-                        LogText.ofGroup(offer.group()),
-                        Long.toUnsignedString(offer.term()),
-                        Long.toUnsignedString(offer.index()),
-                        sender.id());
+        Log.at(
+                offer.group() == Envelope.NO_GROUP ? Level.INFO : Level.DEBUG,
+                LOG,
+                "receiving snapshot{} at term {}, index {} from member {}",
+                LogText.ofGroup(offer.group()),
+                Long.toUnsignedString(offer.term()),
+                Long.toUnsignedString(offer.index()),
+                sender.id());
         directory.deleteExcess(sender.id());
         InboundUpload upload = new InboundUpload(environment, owner, directory, sender, offer);
         uploads.add(upload);

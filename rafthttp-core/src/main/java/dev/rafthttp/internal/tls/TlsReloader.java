@@ -2,6 +2,7 @@ package dev.rafthttp.internal.tls;
 
 import dev.rafthttp.TlsStatus;
 import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.Log;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
@@ -156,8 +157,11 @@ public final class TlsReloader {
         List<TlsStatus.Problem> problems = status().problems();
         for (TlsStatus.Problem problem : problems) {
             if (!logged.contains(problem)) {
-                LOG.atLevel(problem.kind() == TlsStatus.Kind.TLS_RELOAD_FAILED ? Level.ERROR : Level.WARN)
-                        .log("TLS problem: {}", problem.message());
+                Log.at(
+                        problem.kind() == TlsStatus.Kind.TLS_RELOAD_FAILED ? Level.ERROR : Level.WARN,
+                        LOG,
+                        "TLS problem: {}",
+                        problem.message());
             }
         }
         logged = problems;

@@ -10,8 +10,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
-import org.slf4j.helpers.FormattingTuple;
-import org.slf4j.helpers.MessageFormatter;
 
 /**
  * Logs a limited number of lines every 5 s, for events that a peer or client could trigger with every message. The next
@@ -78,8 +76,7 @@ public final class RateLimitedLogger {
         }
         long count = suppressed.getAndSet(0);
         String suffix = count == 0 ? "" : " (" + LogText.count(count, "similar message") + " suppressed)";
-        FormattingTuple line = MessageFormatter.arrayFormat(format, arguments);
-        log.atLevel(level).setCause(line.getThrowable()).log("{}{}", line.getMessage(), suffix);
+        Log.at(level, log, format + suffix, arguments);
         return true;
     }
 

@@ -10,6 +10,7 @@ import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
+import dev.rafthttp.internal.util.Log;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.sidecar.peers.MemberNames;
@@ -194,8 +195,7 @@ public final class SnapshotEvents implements TransportListener {
             JsonObject data = counts(id, peer, last, total);
             if (error.isEmpty()) {
                 total.ifPresent(bytes -> data.addProperty("bytes", bytes));
-                LOG.atLevel(group == Envelope.NO_GROUP ? Level.INFO : Level.DEBUG)
-                        .log("{} was delivered", what);
+                Log.at(group == Envelope.NO_GROUP ? Level.INFO : Level.DEBUG, LOG, "{} was delivered", what);
             } else {
                 data.addProperty("error", error);
                 failureLog.warn("{} failed: {}", what, error);
