@@ -1,5 +1,9 @@
 package dev.rafthttp;
 
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +27,28 @@ public record MemberId(long value) implements Comparable<MemberId> {
      */
     public static MemberId parse(String hex) {
         return new MemberId(HexId.parse("member ID", hex));
+    }
+
+    /**
+     * Derives an ID from the string by which a Raft library names its servers. The sidecar and all its clients use the
+     * same rule: a string in the format of {@link #toString} is that ID, and any other becomes the first eight bytes of
+     * the SHA-256 of its UTF-8 encoding, big-endian. The string cannot be recovered from the result.
+     *
+     * @throws IllegalArgumentException if {@code serverId} is empty
+     */
+    public static MemberId fromServerId(String serverId) {
+        if (serverId.isEmpty()) {
+            throw new IllegalArgumentException("server ID must not be empty");
+        }
+        if (serverId.matches("[1-9a-f][0-9a-f]{0,15}")) {
+            return parse(serverId);
+        }
+        try {
+            byte[] hash = MessageDigest.getInstance("SHA-256").digest(serverId.getBytes(StandardCharsets.UTF_8));
+            return new MemberId(ByteBuffer.wrap(hash).getLong());
+        } catch (NoSuchAlgorithmException e) {
+            throw new AssertionError("every JVM has SHA-256", e);
+        }
     }
 
     // equals() and hashCode() are written by hand, because they are called for every message and the generated record

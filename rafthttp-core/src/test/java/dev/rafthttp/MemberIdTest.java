@@ -47,4 +47,11 @@ class MemberIdTest {
         assertThat(new MemberId(1)).isLessThan(new MemberId(2));
         assertThat(new MemberId(3)).isEqualByComparingTo(new MemberId(3));
     }
+
+    @Test
+    void shouldDeriveIdFromServerId() {
+        assertThat(MemberId.fromServerId("b")).isEqualTo(new MemberId(0xb));
+        assertThat(MemberId.fromServerId("node-1")).hasToString("35971be6e9bb024a");
+        assertThat(MemberId.fromServerId("0b")).isNotEqualTo(new MemberId(0xb));
+    }
 }

@@ -1,11 +1,11 @@
 package dev.rafthttp.cli;
 
 import dev.rafthttp.ClusterIdentity;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.MemberOptions;
 import dev.rafthttp.cli.options.OptionException;
-import dev.rafthttp.sidecar.ServerIds;
 import java.io.PrintStream;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +35,10 @@ final class MemberIdCommand implements Callable<Integer> {
             description = "Print IDs in decimal, as used in JSON messages, instead of hexadecimal.")
     private boolean decimal;
 
-    @Option(names = ServerIds.OPTION, paramLabel = "ID", description = "Print only the member ID of this server ID.")
+    @Option(
+            names = MemberOptions.SERVER_ID,
+            paramLabel = "ID",
+            description = "Print only the member ID of this server ID.")
     private @Nullable String serverId;
 
     MemberIdCommand(PrintStream out) {
@@ -47,7 +50,7 @@ final class MemberIdCommand implements Callable<Integer> {
         if (serverId != null) {
             print(
                     "member",
-                    OptionException.convert(ServerIds.OPTION, serverId, ServerIds::memberId)
+                    OptionException.convert(MemberOptions.SERVER_ID, serverId, MemberId::fromServerId)
                             .value());
             return 0;
         }

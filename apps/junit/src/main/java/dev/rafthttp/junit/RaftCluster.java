@@ -5,7 +5,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.nemesis.NodeControl;
-import dev.rafthttp.sidecar.ServerIds;
 import dev.rafthttp.sidecar.TestCluster;
 import dev.rafthttp.sidecar.WarmUpExchange;
 import dev.rafthttp.sidecarclient.SidecarClient;
@@ -43,7 +42,7 @@ public final class RaftCluster extends RaftNetwork implements AutoCloseable {
     private RaftCluster(List<String> members) {
         super(members);
         Map<MemberId, String> namesById = new LinkedHashMap<>();
-        members.forEach(name -> namesById.put(ServerIds.memberId(name), name));
+        members.forEach(name -> namesById.put(MemberId.fromServerId(name), name));
         sidecars = new TestCluster(new ClusterId(1), namesById, () -> {}, messages::add);
     }
 

@@ -8,6 +8,7 @@ import picocli.CommandLine.Option;
 /** Options that identify a member and its cluster, compatible with etcd's. */
 public class MemberOptions extends ClusterOptions {
     public static final String NAME = "--name";
+    public static final String SERVER_ID = "--server-id";
 
     @Option(names = NAME, paramLabel = "NAME", description = "Name of this member in --initial-cluster.")
     public @Nullable String name;

@@ -22,7 +22,6 @@ import dev.rafthttp.cli.options.OptionException;
 import dev.rafthttp.cli.options.PeerTlsOptions;
 import dev.rafthttp.cli.options.StorageOptions;
 import dev.rafthttp.cli.options.TransportOptions;
-import dev.rafthttp.sidecar.ServerIds;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.tls.PeerTls;
@@ -76,7 +75,7 @@ public final class SidecarArguments {
         @Nullable MemberId id;
 
         @Option(
-                names = ServerIds.OPTION,
+                names = MemberOptions.SERVER_ID,
                 paramLabel = "ID",
                 description = "String ID of this member in hashicorp/raft or openraft. Replaces --member-id, also in"
                         + " --peer.")
@@ -185,18 +184,19 @@ public final class SidecarArguments {
 
     private SidecarOptions.Cluster clusterByIds() {
         String serverId = member.serverId;
-        String option = serverId == null ? MEMBER_ID : ServerIds.OPTION;
+        String option = serverId == null ? MEMBER_ID : MemberOptions.SERVER_ID;
         String ids = option + ", " + CLUSTER_ID + " or " + PEER;
         excludes(MemberOptions.NAME, member.name != null, ids, true);
         excludes(MemberOptions.INITIAL_CLUSTER, !member.initialCluster.isEmpty(), ids, true);
-        excludes(MEMBER_ID, member.id != null, ServerIds.OPTION, serverId != null);
-        MemberId self = serverId == null ? member.id : OptionException.convert(option, serverId, ServerIds::memberId);
+        excludes(MEMBER_ID, member.id != null, MemberOptions.SERVER_ID, serverId != null);
+        MemberId self =
+                serverId == null ? member.id : OptionException.convert(option, serverId, MemberId::fromServerId);
         if (self == null || member.clusterId == null) {
             throw OptionException.missing(self == null ? MEMBER_ID : CLUSTER_ID, "specify a hexadecimal ID");
         }
         Map<MemberId, String> spellings = new LinkedHashMap<>();
         Map<MemberId, List<URI>> urls =
-                peerUrls(serverId == null ? Converters::memberId : ServerIds::memberId, spellings);
+                peerUrls(serverId == null ? Converters::memberId : MemberId::fromServerId, spellings);
         String own = serverId == null ? self.toString() : serverId;
         if (!urls.containsKey(self) && member.listen.isEmpty()) {
             throw OptionException.because(

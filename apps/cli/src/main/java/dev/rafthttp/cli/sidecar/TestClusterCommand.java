@@ -8,7 +8,6 @@ import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.OptionException;
-import dev.rafthttp.sidecar.ServerIds;
 import dev.rafthttp.sidecar.TestCluster;
 import java.io.PrintStream;
 import java.util.LinkedHashMap;
@@ -117,7 +116,7 @@ public final class TestClusterCommand implements Callable<Integer> {
         }
         Map<MemberId, String> names = new LinkedHashMap<>();
         for (String name : members) {
-            if (names.put(OptionException.convert(MEMBER, name, ServerIds::memberId), name) != null) {
+            if (names.put(OptionException.convert(MEMBER, name, MemberId::fromServerId), name) != null) {
                 throw OptionException.because(MEMBER, name, "is listed twice");
             }
         }
