@@ -13,6 +13,8 @@ module dev.rafthttp.core {
     exports dev.rafthttp.raftpb;
     exports dev.rafthttp.spi;
     exports dev.rafthttp.tls;
+    exports dev.rafthttp.internal.callback to
+            dev.rafthttp.server;
     exports dev.rafthttp.internal.codec to
             dev.rafthttp.client,
             dev.rafthttp.server;

@@ -8,8 +8,11 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>The transport calls these methods concurrently on its own threads, without holding a lock, and never from within
  * {@link RaftTransport#send}. They may call the transport, including {@code close} and {@code removePeer}. They must
- * not block, because a few threads serve all peers. If your Raft library blocks, call it on an executor and return the
- * task's stage. The transport clears an interrupt flag that a method sets on one of these threads.
+ * not block, because a few threads serve all peers. The transport clears an interrupt flag that a method sets on one
+ * of these threads.
+ *
+ * <p>Most nodes should pass their Raft thread to the builder's {@code callbackExecutor}. All methods except {@link
+ * #isIdRemoved} then run there, one at a time, and may block on the disk.
  *
  * <p>Only {@link #process} is required. A node that changes its membership or sends snapshots also needs the other
  * methods.
@@ -21,7 +24,7 @@ public interface RaftCallback {
     CompletionStage<Void> ACCEPTED = CompletableFuture.completedFuture(null);
 
     /**
-     * Processes a received message. Must not block. Messages from the same stream are processed in order. Messages from
+     * Processes a received message. Must not block a transport thread. Messages from the same stream are processed in order. Messages from
      * different streams, posts or peers may be processed concurrently.
      *
      * <p>To apply backpressure, return an incomplete stage, and complete it on any thread when Raft accepts the

@@ -6,6 +6,7 @@ import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
+import java.util.Optional;
 
 /** Extends the builder with internal settings. */
 final class InternalBuilder extends JettyRaftTransport.Builder implements TransportInternals.Builder {
@@ -15,7 +16,7 @@ final class InternalBuilder extends JettyRaftTransport.Builder implements Transp
 
     @Override
     public InternalBuilder hooks(TransportHooks hooks) {
-        this.hooks = hooks;
+        this.hooks = Optional.of(hooks);
         return this;
     }
 

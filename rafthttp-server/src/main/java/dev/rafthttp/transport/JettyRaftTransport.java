@@ -13,6 +13,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.internal.callback.CallbackChain;
 import dev.rafthttp.internal.config.Capacities;
 import dev.rafthttp.internal.config.Timers;
 import dev.rafthttp.internal.config.TransportConfig;
@@ -58,8 +59,9 @@ import org.jspecify.annotations.Nullable;
  * RaftTransport transport = JettyRaftTransport.builder(new MemberId(1), new ClusterId(0xcafe))
  *         .listen("10.0.0.1", 2380)
  *         .peer(new MemberId(2), "http://10.0.0.2:2380")
+ *         .callbackExecutor(raftThread)
  *         .build(envelope -> {
- *             inbox.add(envelope.message());
+ *             raft.step(envelope.message());
  *             return RaftCallback.ACCEPTED;
  *         });
  * transport.start();
@@ -83,7 +85,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
 
     /**
      * Adds the transport's servlets to the application's server, at {@code /raft} and below. They respond with status
-     * 503 until {@link #start}.
+     * 503 until {@link #start}. Their streams end when the server begins a graceful stop.
      *
      * <p>The application's server must limit connections itself, and this method logs a warning to that effect. Its
      * connector performs the TLS handshake, and must request client certificates if they are required. The transport
@@ -94,10 +96,20 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
      * <p>In Jetty 12.1, a malformed request can corrupt the input of another connection. Only the transport's own
      * server is protected from this bug, so use {@link Builder#listen} if untrusted clients can reach the port.
      *
-     * @param context a context at the root path. The server's idle timeout must exceed {@link Builder#streamTimeout}
+     * @param context a context at the root path. The server's idle timeout must exceed {@link Builder#streamTimeout}, and
+     *     filters on these paths must support asynchronous requests
      * @throws IllegalStateException if {@link Builder#accessLimits} changes a limit other than the minimum body rate
      */
     void mountOn(ServletContextHandler context);
+
+    /**
+     * Adds {@code /version}, {@code /members} and {@code /downgrade/enabled} to the application's server, replacing any
+     * servlets of its own there. Call this in addition to {@link #mountOn} if a peer is an etcd member: without {@code
+     * /version}, an etcd leader keeps the cluster at version 3.0.
+     *
+     * @param context the context that is passed to {@link #mountOn}
+     */
+    void mountEtcdPathsOn(ServletContextHandler context);
 
     /**
      * Returns executors for the threads that all peers share: the timer, the pool, the writers and each selector. The
@@ -140,7 +152,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private ServerVersion serverVersion = ServerVersion.DEFAULT;
         private Dialect peerDialect = Dialect.PUSH;
         private @Nullable RemotePolicy remotePolicy;
-        TransportHooks hooks = TransportHooks.NONE;
+        /** Present in the sidecar and the relay, whose callbacks are not decorated. */
+        Optional<TransportHooks> hooks = Optional.empty();
 
         private boolean groups;
         private boolean unknownTypes;
@@ -168,6 +181,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private MemoryBudget memory = MemoryBudget.ofProcess();
         private AccessLimits access = AccessLimits.DEFAULT;
         private @Nullable Executor executor;
+        private @Nullable Executor callbackExecutor;
 
         HttpConnections httpConnections = HttpConnections.DEFAULT;
 
@@ -486,7 +500,31 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Sets the executor for all tasks. The transport never shuts it down. Defaults to a pool of up to 200 daemon
+         * Runs the callback on the node's own executor, like grpc-java's {@code executor}. Its methods then run one at
+         * a time, whatever the number of threads, and may block on the disk. Only {@link RaftCallback#isIdRemoved} is
+         * still called directly. By default, the callback runs on the transport's threads, and must not block.
+         *
+         * <p>Received messages wait in a queue for each peer and priority, which holds up to 4,096 messages or 4 MiB.
+         * A full queue pauses its stream. Reports, votes, heartbeats and responses overtake queued entries. A queued
+         * message counts as delivered, and an exception from it is logged. Proposals, snapshots and the messages of
+         * groups are accepted only when their own stage completes, as without an executor.
+         *
+         * <p>A method must not wait for other members, for example until there is a leader, because their messages
+         * could not arrive. It can return a stage instead.
+         *
+         * <p>{@link RaftTransport#close} drops the queued messages, and does not wait for a call in progress. Shut the
+         * executor down afterward. If it rejects a task, the queued messages are dropped, and reports are retried.
+         *
+         * @param executor usually the single thread that runs Raft. It must not run tasks on the calling thread. Each
+         *     task makes calls for about a millisecond, so the node's own tasks are not starved
+         */
+        public Builder callbackExecutor(Executor executor) {
+            callbackExecutor = requireNonNull(executor, "executor");
+            return this;
+        }
+
+        /**
+         * Sets the executor for the transport's own tasks. The transport never shuts it down. Defaults to a pool of up to 200 daemon
          * threads.
          *
          * @param executor must start new tasks while others block, like a cached pool or virtual threads. The client
@@ -531,9 +569,18 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
                     "cannot enforce connection limits without a listen address; call listen(), or set limits on the"
                             + " application server's connectors");
             memory.checkPeerLimit(peers.size());
-            TransportRuntime runtime = new TransportRuntime(config(), callback, listeners, hooks);
+            TransportConfig config = config();
+            Optional<CallbackChain> chain = hooks.isPresent()
+                    ? Optional.empty()
+                    : Optional.of(new CallbackChain(
+                            callback, Optional.ofNullable(callbackExecutor), config, System::nanoTime));
+            TransportRuntime runtime = new TransportRuntime(
+                    config,
+                    chain.map(CallbackChain::first).orElse(callback),
+                    listeners,
+                    hooks.or(() -> chain).orElseThrow());
             JettyRaftTransport transport =
-                    new ListeningTransport(runtime, httpConnections, addresses, Optional.ofNullable(snapshots));
+                    new ListeningTransport(runtime, httpConnections, addresses, Optional.ofNullable(snapshots), chain);
             peers.forEach(transport::addPeer);
             return transport;
         }
@@ -581,6 +628,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          */
         private static URI peerUrl(String text) {
             check(!text.contains("@"), "peer URL \"" + PeerUrls.redact(text) + "\" must not contain user information");
+            check(
+                    text.contains("://"),
+                    "invalid peer URL \"" + text + "\": expected http://HOST:PORT or https://HOST:PORT");
             return URI.create(text);
         }
 

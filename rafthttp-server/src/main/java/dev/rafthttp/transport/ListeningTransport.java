@@ -6,6 +6,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.TransportStatus;
+import dev.rafthttp.internal.callback.CallbackChain;
 import dev.rafthttp.internal.client.PeerControl;
 import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.http.HttpConnections;
@@ -17,6 +18,7 @@ import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.internal.util.Interrupts;
+import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.raftpb.Message;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -44,19 +46,29 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     private final RaftServlets servlets;
     private final MemberAddresses memberAddresses;
     private final RaftHttpServer server;
+    private final UsageWarnings usage;
+
+    /** Empty in the sidecar and the relay, which have their own queues and diagnoses. */
+    private final Optional<CallbackChain> callbacks;
+
+    private volatile Cancellable checks = Cancellable.NONE;
 
     ListeningTransport(
             TransportRuntime runtime,
             HttpConnections connections,
             List<InetSocketAddress> addresses,
-            Optional<StagingDirectory> snapshots) {
+            Optional<StagingDirectory> snapshots,
+            Optional<CallbackChain> callbacks) {
         this.runtime = runtime;
+        this.callbacks = callbacks;
         manager = new PeerManager(runtime);
         uploads = snapshots.map(directory -> new Uploads(runtime.environment(), directory));
         servlets = new RaftServlets(runtime.environment(), manager.registry(), uploads, runtime.tls());
         memberAddresses = new MemberAddresses(
                 manager::peerAddresses, runtime.environment().scheduler()::nanoTime);
         server = new RaftHttpServer(runtime, connections, servlets, memberAddresses, addresses);
+        usage = new UsageWarnings(runtime.environment().config().memberId(), manager.registry(), !addresses.isEmpty());
+        callbacks.ifPresent(chain -> chain.attach(manager.registry()));
     }
 
     /**
@@ -66,6 +78,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     @Override
     public void start() {
         runtime.start();
+        usage.onStart();
         try {
             server.bind();
             manager.listeningOn(server.boundUrls());
@@ -73,9 +86,27 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
             manager.start();
             Interrupts.deferDuring(server::start);
             runtime.checkExecutor();
+            callbacks.ifPresent(this::startChecks);
         } catch (Throwable e) {
             close();
             throw e;
+        }
+    }
+
+    private void startChecks(CallbackChain chain) {
+        long interval = CallbackChain.CHECK_INTERVAL.toNanos();
+        checks = runtime.environment()
+                .scheduler()
+                .repeat(
+                        () -> {
+                            chain.check();
+                            usage.check();
+                        },
+                        interval,
+                        interval);
+        if (!manager.registry().isRunning()) {
+            // A callback has already closed the transport.
+            checks.cancel();
         }
     }
 
@@ -83,6 +114,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     public void close() {
         // Shut down only once. The shutdown invokes user callbacks, which may call this method again.
         if (manager.beginClose()) {
+            callbacks.ifPresent(chain -> chain.close(runtime.environment().node()));
             runtime.runShutdown(this::shutDown);
         }
     }
@@ -92,6 +124,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
         manager.finishStreams();
         server.close(runtime.closing());
         manager.stop();
+        checks.cancel();
         uploads.ifPresent(Uploads::close);
         runtime.close();
     }
@@ -107,7 +140,14 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
                         + " and header timeouts, and should admit only trusted clients, because in Jetty 12.1 a"
                         + " malformed request can corrupt the input of another connection",
                 runtime.environment().config().memberId());
-        servlets.addTo(context);
+        servlets.addRaftPathsTo(context);
+        usage.onMount(Dialect.PUSH);
+    }
+
+    @Override
+    public void mountEtcdPathsOn(ServletContextHandler context) {
+        servlets.addEtcdPathsTo(context);
+        usage.onMount(Dialect.ETCD);
     }
 
     /**
@@ -120,27 +160,38 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
 
     @Override
     public void send(Envelope envelope) {
+        checkStarted();
         manager.send(envelope);
     }
 
     @Override
     public void send(Message message) {
+        checkStarted();
         manager.send(message);
     }
 
     @Override
     public void send(List<Message> messages) {
+        checkStarted();
         manager.send(messages);
     }
 
     @Override
     public void sendAll(List<Envelope> envelopes) {
+        checkStarted();
         manager.sendAll(envelopes);
     }
 
     @Override
     public CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {
+        checkStarted();
         return manager.sendSnapshot(snapshot, data);
+    }
+
+    private void checkStarted() {
+        if (callbacks.isPresent()) {
+            usage.onSend();
+        }
     }
 
     @Override

@@ -149,7 +149,10 @@ class BuilderTest {
                 error(b -> b.peer(MEMBER, "http://a:1"), "cannot add peer 1: it is the local member"),
                 error(
                         b -> b.advertisedUrls(List.of(URI.create("ftp://a:1"))),
-                        "peer URL \"ftp://a:1\" is not of the form"));
+                        "invalid peer URL \"ftp://a:1\": unsupported scheme"),
+                error(
+                        b -> b.peer(new MemberId(2), "127.0.0.1:2380"),
+                        "invalid peer URL \"127.0.0.1:2380\": expected http://HOST:PORT"));
     }
 
     @ParameterizedTest

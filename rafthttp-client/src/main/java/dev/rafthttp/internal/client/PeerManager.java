@@ -222,7 +222,16 @@ public final class PeerManager implements PeerControl {
                 LogText.typeIn(envelope.group(), type),
                 to.equals(config.memberId())
                         ? "an invalid recipient (the local member or ID 0)"
-                        : "unknown peer " + to);
+                        : new UnknownPeer(to, peers));
+    }
+
+    /** A log argument that lists the peers only if the line is not suppressed. */
+    private record UnknownPeer(MemberId id, PeerTable peers) {
+        @Override
+        public String toString() {
+            return "unknown peer " + id + "; the known peers are "
+                    + peers.all().stream().map(Peer::id).toList() + " (IDs are hexadecimal)";
+        }
     }
 
     public void setPeers(Map<MemberId, List<URI>> members) {

@@ -57,8 +57,8 @@ public final class PeerUrls {
 
     private static Optional<String> errorIn(URI url) {
         return validationError(url)
-                .map(reason -> "peer URL \"" + redact(url.toString())
-                        + "\" is not of the form http://host:port or https://host:port: " + reason);
+                .map(reason -> "invalid peer URL \"" + redact(url.toString()) + "\": " + reason
+                        + "; expected http://HOST:PORT or https://HOST:PORT");
     }
 
     /**

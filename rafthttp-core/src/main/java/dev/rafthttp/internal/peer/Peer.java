@@ -378,6 +378,7 @@ public final class Peer {
                 urls.urls(),
                 dialect,
                 health().activeSince(),
+                stats().stalledSince(),
                 remote,
                 lanes,
                 stats().received(),

@@ -14,6 +14,7 @@ import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
+import java.time.Instant;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,8 @@ public final class PeerStats implements InternalListener {
 
     /** The snapshots in flight. A meter adds and removes itself. */
     private final Set<SnapshotMeter> meters = new CopyOnWriteArraySet<>();
+
+    private volatile Optional<Instant> stalledSince = Optional.empty();
 
     private static final class Counters {
         final DurationWindow roundTrips = new DurationWindow(ROUND_TRIPS);
@@ -118,6 +121,15 @@ public final class PeerStats implements InternalListener {
     /** Returns the number of messages delivered to Raft. */
     public long received() {
         return received.sum();
+    }
+
+    /** See {@link dev.rafthttp.PeerStatus#stalledSince}. */
+    public Optional<Instant> stalledSince() {
+        return stalledSince;
+    }
+
+    public void stalledSince(Optional<Instant> time) {
+        stalledSince = time;
     }
 
     /** Counts messages that the peer has acknowledged. */

@@ -60,8 +60,8 @@ class PeerUrlsTest {
     void shouldReportReasonWhenUrlIsInvalid(String url, String reason) {
         assertThatThrownBy(() -> PeerUrls.check(List.of(URI.create("http://a:2380"), URI.create(url))))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("peer URL \"" + url.replace("user:secret", "xxxxx")
-                        + "\" is not of the form http://host:port or https://host:port: " + reason);
+                .hasMessage("invalid peer URL \"" + url.replace("user:secret", "xxxxx") + "\": " + reason
+                        + "; expected http://HOST:PORT or https://HOST:PORT");
     }
 
     @ParameterizedTest

@@ -10,6 +10,7 @@ import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import jakarta.servlet.http.HttpServlet;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.eclipse.jetty.ee11.servlet.ServletHolder;
 
@@ -29,6 +30,7 @@ public final class RaftServlets {
     private final HttpServlet uploads;
     private final MemberEndpoints endpoints;
     private final RateLimitedLogger errors;
+    private final AtomicBoolean hasLoggedFilters = new AtomicBoolean();
 
     /**
      * @param environment the services shared by all peers
@@ -57,23 +59,27 @@ public final class RaftServlets {
     public ServletContextHandler newContext() {
         ServletContextHandler context = new ServletContextHandler("/");
         context.getServletHandler().setEnsureDefaultServlet(false);
-        addTo(context);
+        addRaftPathsTo(context);
+        addEtcdPathsTo(context);
         return context;
     }
 
     /**
-     * Mounts the servlets.
+     * Mounts the servlets for {@code /raft} and the paths below it.
      *
      * @param context a context at the root path, where peers expect {@code /raft}. The server's idle timeout must
-     *     exceed the stream timeout. Filters must support asynchronous requests, and must not wrap the request or
-     *     response
+     *     exceed the stream timeout. Filters must support asynchronous requests
      */
-    public void addTo(ServletContextHandler context) {
+    public void addRaftPathsTo(ServletContextHandler context) {
         mount(context, pipeline, Protocol.PIPELINE_PATH);
         mount(context, streams, Protocol.STREAM_PATH + "/*");
         mount(context, snapshots, Protocol.SNAPSHOT_PATH);
         mount(context, uploads, Protocol.UPLOADS_PATH + "/*");
         mount(context, get(endpoints::probing), Protocol.PROBING_PATH);
+    }
+
+    /** Mounts the servlets for the other paths that etcd members request. */
+    public void addEtcdPathsTo(ServletContextHandler context) {
         mount(context, get(endpoints::version), Protocol.VERSION_PATH);
         mount(context, get(endpoints::members), Protocol.MEMBERS_PATH);
         mount(context, get(endpoints::downgradeEnabled), Protocol.DOWNGRADE_ENABLED_PATH);
@@ -84,7 +90,7 @@ public final class RaftServlets {
     }
 
     private void mount(ServletContextHandler context, HttpServlet servlet, String path) {
-        ServletHolder holder = new ServletHolder(new ErrorGuard(servlet, errors));
+        ServletHolder holder = new ServletHolder(new ErrorGuard(servlet, errors, hasLoggedFilters));
         holder.setAsyncSupported(true);
         context.addServlet(holder, path);
     }

@@ -23,6 +23,7 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.eclipse.jetty.ee11.servlet.ServletContextRequest;
 import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.server.Request;
@@ -117,7 +118,7 @@ final class ServletStreamRequest implements StreamRequest {
             if (Proxies.isProxied(core.getHeaders())) {
                 response().setHeader(Protocol.PROXIED, "true");
             }
-            certificates.closeWhenUntrusted(peer, connection, completed, receiver::close);
+            supervise(receiver::close);
             new InboundPushStream(exchange, core, stream, receiver, environment).open();
         } catch (Error e) {
             // The previous stream is already closed. Close the new stream through its receiver, so that the failure is
@@ -161,10 +162,13 @@ final class ServletStreamRequest implements StreamRequest {
                 exchange, Exchanges.response(exchange), aborter, Incarnation.of(core.getHeaders()::get));
         // WIRE: the peer waits for the response headers, so flush them before the first frame. If the flush fails, the
         // first write also fails and closes the stream.
-        Exchanges.commit(exchange, () -> {
-            certificates.closeWhenUntrusted(
-                    peer, connection, completed, peer.streams().attach(type, sink, false)::close);
-        });
+        Exchanges.commit(exchange, () -> supervise(peer.streams().attach(type, sink, false)::close));
+    }
+
+    /** Closes the accepted stream when it may no longer stay open. */
+    private void supervise(Consumer<Throwable> close) {
+        certificates.closeWhenUntrusted(peer, connection, completed, close);
+        HostServer.closeOnShutdown(connection.getConnector(), environment.scheduler(), completed, close);
     }
 
     @Override

@@ -51,6 +51,7 @@ final class StreamServlet extends HttpServlet {
     @Override
     protected void service(HttpServletRequest request, HttpServletResponse response) {
         setCommonHeaders(response);
+        HostServer.preventCompression(request, response);
         try {
             AdmittedStream admitted = admission.admitStream(request, response);
             if (admitted instanceof NewStream stream) {

@@ -366,7 +366,7 @@ class PullStreamTest {
         connector.setHost("127.0.0.1");
         server.addConnector(connector);
         ServletContextHandler context = new ServletContextHandler("/");
-        member.servlets().addTo(context);
+        member.servlets().addRaftPathsTo(context);
         server.setHandler(context);
         LifeCycle.start(server);
         try (DialingPeer reader = new DialingPeer(URI.create("http://127.0.0.1:" + connector.getLocalPort()))) {

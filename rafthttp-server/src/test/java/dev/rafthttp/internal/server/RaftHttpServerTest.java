@@ -154,7 +154,7 @@ class RaftHttpServerTest {
         ServerConnector connector = new ServerConnector(jetty);
         jetty.addConnector(connector);
         ServletContextHandler context = new ServletContextHandler("/");
-        member.servlets().addTo(context);
+        member.servlets().addRaftPathsTo(context);
         jetty.setHandler(context);
         jetty.start();
         try {

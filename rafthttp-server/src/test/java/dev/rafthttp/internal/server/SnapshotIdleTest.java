@@ -44,7 +44,7 @@ class SnapshotIdleTest {
         connector.setIdleTimeout(IDLE_MILLIS);
         server.addConnector(connector);
         ServletContextHandler context = new ServletContextHandler("/");
-        member.servlets().addTo(context);
+        member.servlets().addRaftPathsTo(context);
         server.setHandler(context);
         server.start();
         url = URI.create("http://127.0.0.1:" + connector.getLocalPort());

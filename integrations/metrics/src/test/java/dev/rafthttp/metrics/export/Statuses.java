@@ -33,6 +33,7 @@ final class Statuses {
                 List.of(),
                 Dialect.PUSH,
                 Optional.of(Instant.EPOCH),
+                Optional.empty(),
                 false,
                 Map.of(Lane.MSGAPP, lane, Lane.MESSAGE, lane, Lane.PIPELINE, lane),
                 0,

@@ -67,6 +67,7 @@ class DocumentsTest {
                 List.of(URI.create("http://10.0.0.2:2380")),
                 Dialect.ETCD,
                 Optional.of(NOW),
+                Optional.empty(),
                 false,
                 Map.of(Lane.MSGAPP, lane),
                 9,

@@ -58,6 +58,7 @@ abstract class ObserverFixture {
                 List.of(),
                 Dialect.PUSH,
                 Optional.empty(),
+                Optional.empty(),
                 false,
                 lanes,
                 0,

@@ -78,6 +78,7 @@ public final class EmbeddedFollower extends FollowerMember {
     private ServletContextHandler servlets() {
         ServletContextHandler context = new ServletContextHandler("/");
         transport.mountOn(context);
+        transport.mountEtcdPathsOn(context);
         return context;
     }
 

@@ -343,6 +343,7 @@ class SecuritySettingsIT {
         server.addConnector(connector);
         ServletContextHandler servlets = new ServletContextHandler("/");
         transport.mountOn(servlets);
+        transport.mountEtcdPathsOn(servlets);
         server.setHandler(servlets);
         running.push(server::stop);
         server.start();

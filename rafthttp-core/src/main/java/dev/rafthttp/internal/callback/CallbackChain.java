@@ -1,0 +1,82 @@
+package dev.rafthttp.internal.callback;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerRegistry;
+import dev.rafthttp.internal.peer.common.LocalNode;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The decorators between the transport and an application's callback, in this order: {@link BlockingWatch}, {@link
+ * CallbackQueue} if the application has an executor, and {@link StageWatch}. Thread-safe.
+ */
+public final class CallbackChain implements TransportHooks {
+    /** How often {@link #check} must be called. Counting checks instead of time ignores a pause of the process. */
+    public static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
+
+    /** How long the application may accept no message before that counts as a mistake. A disk can stall for seconds. */
+    static final int STALL_SECONDS = 10;
+
+    /** The first check may follow the start of a stall immediately. */
+    static final long STALL_CHECKS = 1 + Duration.ofSeconds(STALL_SECONDS).dividedBy(CHECK_INTERVAL);
+
+    private final BlockingWatch blocking;
+    private final Optional<CallbackQueue> queue;
+    private final StageWatch stages;
+    private volatile @Nullable PeerRegistry peers;
+
+    public CallbackChain(
+            RaftCallback callback, Optional<Executor> executor, TransportConfig config, LongSupplier clock) {
+        stages = new StageWatch(callback, clock);
+        queue = executor.map(present -> new CallbackQueue(stages, present, config, this::peer, clock));
+        blocking = new BlockingWatch(queue.<RaftCallback>map(present -> present).orElse(stages), clock);
+    }
+
+    /** Returns the callback for the transport, which must also use this object as its hooks. */
+    public RaftCallback first() {
+        return blocking;
+    }
+
+    /** Sets the peers whose counters and status the decorators update. Call before the transport starts. */
+    public void attach(PeerRegistry registry) {
+        peers = registry;
+    }
+
+    private Optional<Peer> peer(MemberId id) {
+        return Optional.ofNullable(peers).flatMap(registry -> registry.find(id));
+    }
+
+    /**
+     * Reports are passed on as tasks, not as calls, so that those still waiting for a slow node are coalesced. They go
+     * through the standard executor first, because they may originate inside {@code send}.
+     */
+    @Override
+    public Executor reportExecutor(Executor standard) {
+        Consumer<Runnable> target =
+                queue.<Consumer<Runnable>>map(present -> present::report).orElse(blocking::report);
+        return report -> standard.execute(() -> target.accept(report));
+    }
+
+    /** Warns of new mistakes. Call from one timer, while the transport is running. */
+    public void check() {
+        blocking.check();
+        queue.ifPresent(CallbackQueue::check);
+        Optional.ofNullable(peers).map(PeerRegistry::all).ifPresent(stages::check);
+    }
+
+    /** Drops the messages that wait for the application's executor, and detaches the node so that none is accepted. */
+    public void close(LocalNode node) {
+        queue.ifPresent(present -> {
+            node.replace(null);
+            present.close();
+        });
+    }
+}
