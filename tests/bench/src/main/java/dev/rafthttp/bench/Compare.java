@@ -33,6 +33,7 @@ final class Compare implements Callable<Integer> {
             GoPeer.V3_4.toString(),
             Carrier.GRPC.toString(),
             Carrier.TCP.toString(),
+            Variant.EXECUTOR.toString(),
             Variant.NO_CHECKSUMS.toString(),
             Variant.NO_COMPRESSION.toString());
 
@@ -51,9 +52,8 @@ final class Compare implements Callable<Integer> {
     @Option(
             names = "--peers",
             split = ",",
-            description =
-                    "comma-separated transports to compare with: go, go-3.4, grpc, tcp, no-checksums, no-compression,"
-                            + " or none (default all)")
+            description = "comma-separated transports to compare with: go, go-3.4, grpc, tcp, executor, no-checksums,"
+                    + " no-compression, or none (default all)")
     private List<String> peers = PEERS;
 
     @Option(names = "--short", description = "run 5 rounds instead of 15, unless --rounds is set")

@@ -6,6 +6,7 @@ import dev.rafthttp.bench.link.Link;
 import dev.rafthttp.bench.link.RafthttpLink;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.zstd.ZstdCompression;
+import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -26,15 +27,23 @@ final class LinkOptions {
             description = "rafthttp checksums: auto, on or off (default auto, which enables checksums)")
     private Checksums checksums = Checksums.AUTO;
 
+    @Option(
+            names = "--callback-executor",
+            description = "run rafthttp's callback on a thread of its own, as the guide recommends")
+    private boolean hasCallbackExecutor;
+
     private enum Algorithm {
         OFF,
         ZSTD
     }
 
     void check(CommandLine command) {
-        if (carrier != Carrier.RAFTHTTP && (compression != Algorithm.OFF || checksums != Checksums.AUTO)) {
+        if (carrier != Carrier.RAFTHTTP
+                && (compression != Algorithm.OFF || checksums != Checksums.AUTO || hasCallbackExecutor)) {
             throw new ParameterException(
-                    command, "--peer-compression and --peer-checksums cannot be used with --transport " + carrier);
+                    command,
+                    "--peer-compression, --peer-checksums and --callback-executor cannot be used with --transport "
+                            + carrier);
         }
     }
 
@@ -49,9 +58,18 @@ final class LinkOptions {
         }
         return RafthttpLink.pair(received, builder -> {
             builder.checksums(checksums);
+            if (hasCallbackExecutor) {
+                builder.callbackExecutor(Executors.newSingleThreadExecutor(LinkOptions::newRaftThread));
+            }
             if (compression == Algorithm.ZSTD) {
                 builder.compression(new ZstdCompression());
             }
         });
+    }
+
+    private static Thread newRaftThread(Runnable task) {
+        Thread thread = new Thread(task, "raft");
+        thread.setDaemon(true);
+        return thread;
     }
 }

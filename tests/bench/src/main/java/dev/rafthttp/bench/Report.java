@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
         description = "Run all benchmarks (about 30 minutes) and write docs/design/benchmarks.md.",
         mixinStandardHelpOptions = true)
 final class Report implements Callable<Integer> {
-    private static final List<String> PEERS = List.of("go", "go-3.4", "grpc", "tcp", "no-compression");
+    private static final List<String> PEERS = List.of("go", "go-3.4", "grpc", "tcp", "executor", "no-compression");
     private static final List<String> LARGE_HEAP = List.of("-Xmx2g", "-XX:+UseParallelGC");
 
     /**
@@ -164,6 +164,9 @@ final class Report implements Callable<Integer> {
         comparison
                 .median("rafthttp", Carrier.RAFTHTTP, metric)
                 .ifPresent(value -> bars.add(new Bar(ourLabel, true, value)));
+        comparison
+                .median("executor", Carrier.RAFTHTTP, metric)
+                .ifPresent(value -> bars.add(new Bar("rafthttp on your executor", true, value)));
         comparison
                 .median("no-compression", Carrier.RAFTHTTP, metric)
                 .ifPresent(value -> bars.add(new Bar("rafthttp", true, value)));

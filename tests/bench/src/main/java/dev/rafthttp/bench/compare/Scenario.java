@@ -76,6 +76,9 @@ public enum Scenario {
 
     /** Returns whether the given alternative transport takes part in this scenario. */
     boolean includes(String peer) {
+        if (peer.equals(Variant.EXECUTOR.toString())) {
+            return this == THROUGHPUT_128 || this == THROUGHPUT_1M || this == PACED || this == MIXED;
+        }
         if (peer.equals(Variant.NO_CHECKSUMS.toString())) {
             return this == THROUGHPUT_128 || this == THROUGHPUT_1M;
         }

@@ -4,8 +4,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** A variant of rafthttp with one feature disabled, used to measure the cost of that feature. */
+/** A variant of rafthttp with one setting changed, used to measure the cost of that feature. */
 public enum Variant {
+    EXECUTOR("executor", "--callback-executor"),
     NO_CHECKSUMS("no-checksums", "--peer-checksums=off"),
     NO_COMPRESSION("no-compression", "--peer-compression=off");
 
