@@ -71,6 +71,7 @@ class MountedIT {
         jetty.addConnector(connector);
         ServletContextHandler context = new ServletContextHandler("/");
         transport.mountOn(context);
+        transport.mountEtcdPathsOn(context);
         jetty.setHandler(context);
         jetty.start();
         transport.start();

@@ -105,7 +105,13 @@ record Combination(List<Enum<?>> values) {
                     "streamTimeout",
                     "snapshotTimeout"),
             new Dimension(
-                    Tuning.class, "snapshotRate", "heartbeatCoalescing", "proxiedStreamAge", "executor", "scheduler"));
+                    Tuning.class,
+                    "snapshotRate",
+                    "heartbeatCoalescing",
+                    "proxiedStreamAge",
+                    "executor",
+                    "callbackExecutor",
+                    "scheduler"));
 
     boolean has(Enum<?> value) {
         return values.contains(value);

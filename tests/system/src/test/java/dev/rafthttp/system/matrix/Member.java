@@ -203,6 +203,7 @@ final class Member implements RaftCallback, AutoCloseable {
                     .heartbeatCoalescing(Duration.ofMillis(5))
                     .proxiedStreamAge(Duration.ofSeconds(1))
                     .executor(executor)
+                    .callbackExecutor(executor)
                     .scheduler(scheduler);
         }
         return dialsTls() ? withTls(builder) : builder;
