@@ -429,6 +429,12 @@
   <!-- Test dependencies shared by all modules. -->
   <dependencies>
     <dependency>
+      <!-- For @GuardedBy, which the error-prone profile checks. Not needed at run time. -->
+      <groupId>com.google.errorprone</groupId>
+      <artifactId>error_prone_annotations</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
@@ -772,6 +778,10 @@
               <trimStackTrace>false</trimStackTrace>
               <!-- Writes test output to target/failsafe-reports/CLASS-output.txt. -->
               <redirectTestOutputToFile>true</redirectTestOutputToFile>
+              <environmentVariables>
+                <!-- Enables assertions in the processes that the launch scripts start. -->
+                <RAFTHTTP_JAVA_OPTS>-ea:dev.rafthttp...</RAFTHTTP_JAVA_OPTS>
+              </environmentVariables>
               <systemPropertyVariables>
                 <logback.configurationFile>dev/rafthttp/testkit/logback.xml</logback.configurationFile>
                 <rafthttp.version>${project.version}</rafthttp.version>

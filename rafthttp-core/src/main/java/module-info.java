@@ -7,6 +7,7 @@ module dev.rafthttp.core {
     requires java.naming;
     requires org.jctools.core;
     requires org.slf4j;
+    requires static com.google.errorprone.annotations;
     requires static jdk.management;
 
     exports dev.rafthttp;

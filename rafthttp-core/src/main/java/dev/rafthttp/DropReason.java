@@ -7,14 +7,14 @@ package dev.rafthttp;
 public enum DropReason {
     /** The lane's queue was full. */
     QUEUE_FULL("queue_full"),
-    /** No stream was attached and the pipeline's queue was full. */
+    /** The pipeline's queue was full. */
     NO_ROUTE("no_route"),
     /**
      * The message was still queued when its stream was lost, or when an earlier connection attempt or POST request
      * failed.
      */
     STREAM_LOST("stream_lost"),
-    /** The transport could not open a connection for the post or the group stream, so nothing was written. */
+    /** The last dial of the message's stream had failed, or its post could not connect, so nothing was written. */
     UNREACHABLE("unreachable"),
     /** The peer responded to the post with an error. */
     REFUSED("refused"),

@@ -11,8 +11,8 @@ public enum Lane {
     /** The stream for all other messages; etcd's {@code streamMessage}. */
     MESSAGE("message"),
     /**
-     * Sends each message in its own {@code POST /raft} request; etcd's {@code pipeline}. Carries MsgSnap, and serves as
-     * the fallback for other messages while no stream is attached.
+     * Sends each message in its own {@code POST /raft} request; etcd's {@code pipeline}. Carries MsgSnap. In {@link
+     * Dialect#ETCD}, it also carries other messages while no stream is attached.
      */
     PIPELINE("pipeline");
 

@@ -609,7 +609,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
                     timers,
                     Capacities.DEFAULT,
                     messageLimit(),
-                    memory,
+                    memory.newView(),
                     access,
                     snapshotRate,
                     Optional.ofNullable(tlsFiles),

@@ -52,6 +52,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     private final Optional<CallbackChain> callbacks;
 
     private volatile Cancellable checks = Cancellable.NONE;
+    private volatile boolean isMounted;
 
     ListeningTransport(
             TransportRuntime runtime,
@@ -127,6 +128,10 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
         checks.cancel();
         uploads.ifPresent(Uploads::close);
         runtime.close();
+        if (!isMounted) {
+            // Requests in the application's server outlive the transport, and release their memory when they end.
+            runtime.environment().memory().ledger().assertSettled();
+        }
     }
 
     @Override
@@ -141,6 +146,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
                         + " malformed request can corrupt the input of another connection",
                 runtime.environment().config().memberId());
         servlets.addRaftPathsTo(context);
+        isMounted = true;
         usage.onMount(Dialect.PUSH);
     }
 

@@ -96,19 +96,4 @@ class EtcdDialectIT {
             return !atTwo.get(Lane.PIPELINE).isEmpty();
         });
     }
-
-    @Test
-    void shouldFallBackToPostsWhenDialectsDiffer() {
-        introduce(Dialect.PUSH, Dialect.ETCD);
-
-        for (int i = 0; i < 100; i++) {
-            int index = i;
-            await().until(() -> {
-                one.transport().send(heartbeat(1, 2, index));
-                return atTwo.get(Lane.PIPELINE).stream().anyMatch(message -> message.getIndex() == index);
-            });
-        }
-        assertThat(one.isAttached(two.id(), Lane.MESSAGE)).isFalse();
-        assertThat(atTwo.get(Lane.MESSAGE)).isEmpty();
-    }
 }

@@ -7,6 +7,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.access.Internals;
+import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.List;
@@ -24,9 +25,13 @@ class ImmediateDialTest {
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     private final CompletableFuture<Void> finished = new CompletableFuture<>();
     private final List<Boolean> startedAsRemote = new CopyOnWriteArrayList<>();
-    private final TestMember a = new TestMember(1, (lane, message) -> {}, builder -> builder.scheduler(timer));
+    private final TestMember a = new TestMember(1, this::respond, builder -> builder.scheduler(timer));
     private final TestMember b =
             new TestMember(2, (lane, message) -> {}, builder -> builder.listener(id -> this::recordStart));
+
+    private void respond(Lane lane, Message message) {
+        a.transport().send(TestMember.message(MessageType.MsgVoteResp, 1, 2, 0));
+    }
 
     private void recordStart(PeerEvent event) {
         if (event instanceof PeerEvent.Started started) {
@@ -74,16 +79,7 @@ class ImmediateDialTest {
     }
 
     @Test
-    void shouldDialWhenNewNodeAcceptsPost() {
-        dialBeforeNodeAttaches();
-
-        a.transport().send(TestMember.message(MessageType.MsgHeartbeat, 1, 2, 0));
-
-        awaitStreams(a, b);
-    }
-
-    @Test
-    void shouldDialWhenNewNodeSendsOnOldStream() {
+    void shouldDialAndKeepResponseWhenNewNodeSendsOnOldStream() {
         b.addPeer(a, a.url());
         awaitStreams(b, a);
         dialBeforeNodeAttaches();
@@ -91,6 +87,7 @@ class ImmediateDialTest {
         b.transport().send(TestMember.message(MessageType.MsgVote, 2, 1, 0));
 
         awaitStreams(a, b);
+        await().until(() -> lane(a, b, Lane.MESSAGE).delivered() == 1);
     }
 
     @Test

@@ -8,6 +8,7 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus.LaneFailure;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemotePolicy;
@@ -22,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -106,13 +108,7 @@ class RemotesIT {
     private void assertRejected(RaftTransport leader, RaftTransport follower) {
         await().until(() -> {
             leader.send(heartbeat(TWO, ONE, Envelope.NO_GROUP));
-            return leader.status()
-                    .peers()
-                    .get(0)
-                    .lanes()
-                    .get(Lane.PIPELINE)
-                    .lastFailure()
-                    .isPresent();
+            return !lastFailure(leader).isEmpty();
         });
         assertThat(received).isEmpty();
         assertThat(follower.status().peers()).isEmpty();
@@ -186,14 +182,47 @@ class RemotesIT {
 
         JettyRaftTransport impostor = startLeader(other, follower);
 
-        await().until(() -> impostor.status()
+        await().until(() -> !lastFailure(impostor).isEmpty());
+        assertThat(follower.status().peers().get(0).urls()).isEqualTo(leader.urls());
+    }
+
+    @Test
+    void shouldExpireMembersThatAreEachOthersRemotes() {
+        JettyRaftTransport follower = start(member(ONE).streamTimeout(Duration.ofMillis(600)));
+        JettyRaftTransport leader = startLeader(member(TWO).streamTimeout(Duration.ofMillis(600)), follower);
+        assertExchange(leader, follower, Envelope.NO_GROUP);
+
+        // The follower redials its remote, and thereby becomes a remote itself.
+        leader.setPeers(Map.of());
+        await().until(() -> !leader.status().peers().isEmpty());
+        received.clear();
+        assertExchange(leader, follower, Envelope.NO_GROUP);
+
+        await().until(() ->
+                leader.status().peers().isEmpty() && follower.status().peers().isEmpty());
+    }
+
+    @Test
+    void shouldNameBothDialectsWhenMembersDisagree() {
+        JettyRaftTransport one = start(member(ONE).peerDialect(Dialect.ETCD));
+        JettyRaftTransport two = startLeader(member(TWO), one);
+        one.addPeer(TWO, two.urls());
+
+        await().until(() -> lastFailure(one).contains("this member uses etcd and its peer uses push"));
+        await().until(() -> lastFailure(two).contains("this member uses push and its peer uses etcd"));
+        assertThat(lastFailure(two)).contains("--peer-dialect", "peerDialect");
+    }
+
+    private static String lastFailure(RaftTransport transport) {
+        return transport
+                .status()
                 .peers()
                 .get(0)
                 .lanes()
                 .get(Lane.MESSAGE)
                 .lastFailure()
-                .isPresent());
-        assertThat(follower.status().peers().get(0).urls()).isEqualTo(leader.urls());
+                .map(LaneFailure::reason)
+                .orElse("");
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -72,10 +73,16 @@ class RepeatedRequestsIT {
     }
 
     private void connect(Route route) {
+        // A remote in etcd's dialect gets only posts.
+        connect(route, route == Route.POSTS ? Dialect.ETCD : Dialect.PUSH);
+    }
+
+    private void connect(Route route, Dialect dialect) {
         startReceiver();
         proxy = new HttpProxy(receiver.urls().get(0), HttpProxy.Chunked.REFUSED);
         proxy.filter = this::duplicate;
         sender = JettyRaftTransport.builder(SENDER, CLUSTER)
+                .peerDialect(dialect)
                 .unreachableTimeout(Duration.ofSeconds(20))
                 .build(new RecordingCallback());
         sender.start();
@@ -216,7 +223,7 @@ class RepeatedRequestsIT {
 
     @Test
     void shouldCompleteUploadOnceWhenEachKindOfRequestIsRepeated() throws Exception {
-        connect(Route.POSTS);
+        connect(Route.POSTS, Dialect.PUSH);
         proxy.maxBodyBytes = Integer.MAX_VALUE;
         Set<String> repeated = ConcurrentHashMap.newKeySet();
         proxy.filter = (headers, body) -> {

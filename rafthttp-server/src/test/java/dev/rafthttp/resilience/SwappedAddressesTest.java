@@ -43,7 +43,7 @@ class SwappedAddressesTest {
     void shouldRejectAllTrafficForAnotherMember(Dialect dialect) {
         one.transport().addPeer(two.id(), List.of(three.url()), dialect);
         one.transport().addPeer(three.id(), List.of(two.url()), dialect);
-        // Members 2 and 3 open no pull streams, so member 1 posts to the swapped addresses.
+        // Members 2 and 3 open no pull streams, so in etcd's dialect member 1 posts to the swapped addresses.
         two.transport().addPeer(one.id(), List.of(one.url()), Dialect.PUSH);
         three.transport().addPeer(one.id(), List.of(one.url()), Dialect.PUSH);
 
@@ -51,9 +51,10 @@ class SwappedAddressesTest {
         for (long i = 1; i <= MESSAGES; i++) {
             one.transport().send(TestMember.message(MessageType.MsgVote, 1, 2, i));
             long rejected = i;
-            await().until(() ->
-                    droppedToTwo(Lane.PIPELINE, DropReason.REFUSED) + droppedToTwo(Lane.MESSAGE, DropReason.STREAM_LOST)
-                            == rejected);
+            await().until(() -> droppedToTwo(Lane.PIPELINE, DropReason.REFUSED)
+                            + droppedToTwo(Lane.MESSAGE, DropReason.STREAM_LOST)
+                            + droppedToTwo(Lane.MESSAGE, DropReason.UNREACHABLE)
+                    == rejected);
         }
 
         assertThat(one.transport()
@@ -69,7 +70,7 @@ class SwappedAddressesTest {
                 .allSatisfy(lane -> assertThat(lane.delivered()).isZero());
         // The actual recipient counts each post and the snapshot as dropped.
         long rejected = droppedToTwo(Lane.PIPELINE, DropReason.REFUSED);
-        assertThat(rejected).as("posts and the snapshot").isGreaterThan(1);
+        assertThat(rejected).as("posts and the snapshot").isEqualTo(dialect == Dialect.ETCD ? MESSAGES + 1 : 1);
         assertThat(three.statusOf(one.id()).lanes().get(Lane.PIPELINE).dropped())
                 .containsExactly(Map.entry(DropReason.TO_MISMATCH, rejected));
     }

@@ -40,7 +40,8 @@ class BuilderTest {
         TransportConfig config = build(builder -> builder);
 
         assertThat(config.serverVersion()).hasToString("3.6.0");
-        assertThat(config.memory()).isSameAs(MemoryBudget.ofProcess());
+        assertThat(config.memory().maxBytes())
+                .isEqualTo(MemoryBudget.ofProcess().maxBytes());
         assertThat(config.maxMessageBytes()).isEqualTo(Runtime.getRuntime().maxMemory() / 8);
         assertThat(config.timers())
                 .returns(ofMillis(1500), Timers::unreachableTimeout)

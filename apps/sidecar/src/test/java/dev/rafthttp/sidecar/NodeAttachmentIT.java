@@ -58,6 +58,7 @@ class NodeAttachmentIT extends SidecarPair {
     @ParameterizedTest
     @EnumSource
     void shouldReportUnreachableAndDropMessagesWhileNodeIsDetached(Dialect dialect) throws Exception {
+        String used = dialect == Dialect.PUSH ? "message" : "pipeline";
         startBoth(dialect);
         TestNode old = attach(optionsOfB());
         awaitStreams();
@@ -67,15 +68,15 @@ class NodeAttachmentIT extends SidecarPair {
                 .until(() -> !nodeStatus(nodeB).get("attached").getAsBoolean());
         await().atMost(AWAIT_TIMEOUT).until(() -> {
             send(MessageType.MsgProp, 0, 1, 0);
-            return lane("pipeline").toString().contains("no Raft node is attached");
+            return lane(used).toString().contains("no Raft node is attached");
         });
 
         assertThat(sender().next(ToNode.FrameCase.LOSS).getLoss().getMember()).isEqualTo(Sidecars.B.value());
-        assertThat(lane("pipeline").get("delivered").getAsLong()).isZero();
+        assertThat(lane(used).get("delivered").getAsLong()).isZero();
         assertThat(nodeStatus(nodeB).get("waitingMessages").getAsInt()).isZero();
         await().atMost(AWAIT_TIMEOUT)
-                .until(() -> lane("pipeline").get("inFlight").getAsInt()
-                                + lane("pipeline").get("queuedMessages").getAsInt()
+                .until(() -> lane(used).get("inFlight").getAsInt()
+                                + lane(used).get("queuedMessages").getAsInt()
                         == 0);
         assertThat(firstMessage(attach(optionsOfB()), MessageType.MsgProp, 0).getIndex())
                 .isEqualTo(FRESH);

@@ -97,7 +97,9 @@ class SessionTest extends SidecarPair {
         try (TestNode a = TestNode.attach(new NodeSocket.Address(url, Optional.of("secret"), context), HELLO)) {
             b();
             awaitStreams(nodeB);
-            await().atMost(AWAIT_TIMEOUT).until(() -> firstPeerOf(nodeB).has("activeSince"));
+            // The first message from b's node makes a dial it again, in case it had not attached at the last dial.
+            receiver().send(reply(1));
+            assertThat(a.nextMessage()).isEqualTo(reply(1));
             for (int bytes : new int[] {0, 100_000, 3 << 20}) {
                 a.send(padded(1, bytes));
                 assertThat(receiver().nextMessage()).isEqualTo(padded(1, bytes));

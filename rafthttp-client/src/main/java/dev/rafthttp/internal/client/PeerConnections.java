@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.client;
 
 import dev.rafthttp.Dialect;
-import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
@@ -35,8 +34,16 @@ final class PeerConnections {
     private final SnapshotSender snapshots;
     private final PeerEnvironment environment;
     private final HttpClient http;
-    private final AtomicBoolean isRemoteDialed = new AtomicBoolean();
-    private final AtomicBoolean isMonitored = new AtomicBoolean();
+    private final AtomicBoolean isDialed = new AtomicBoolean();
+    private final AtomicBoolean isProbed = new AtomicBoolean();
+    private volatile boolean isStarted;
+
+    /** Whether a message has ever been sent to the remote. */
+    private volatile boolean isNeeded;
+
+    /** Whether a message has been sent to the remote since the last idle check. */
+    private final AtomicBoolean hasSentRecently = new AtomicBoolean();
+
     private volatile Cancellable idleCheck = Cancellable.NONE;
 
     PeerConnections(
@@ -66,27 +73,25 @@ final class PeerConnections {
     }
 
     /**
-     * Returns the peer to which the envelope should be sent. Group messages can only be sent on streams, so the first
-     * group message to a remote starts its dialers. Remotes are dialed only on demand, because their URLs may come from
-     * an untrusted request.
+     * Returns the peer in order to send it a message. A remote is dialed only then, because its URLs may come from an
+     * untrusted request. In etcd's dialect, its messages are posted instead.
      */
-    Peer peerFor(Envelope envelope) {
-        if (peer.isRemote()
-                && envelope.group() != Envelope.NO_GROUP
-                && peer.dialect() == Dialect.PUSH
-                && isRemoteDialed.compareAndSet(false, true)) {
-            dialers.expectStreams();
-            dialers.start();
+    Peer recipient() {
+        if (peer.isRemote() && peer.dialect() == Dialect.PUSH && !hasSentRecently.get()) {
+            hasSentRecently.set(true);
+            isNeeded = true;
+            startDialers();
         }
         return peer;
     }
 
-    /** Runs a task on the executor after each period in which the peer sent nothing and had no open streams. */
+    /** Runs a task on the executor after each period in which the remote sent nothing and was not in use. */
     void whenIdle(Duration period, Runnable task) {
         AtomicLong received = new AtomicLong();
         Runnable check = () -> {
             long now = peer.stats().received();
-            if (received.getAndSet(now) == now && !isInUse()) {
+            boolean hasSent = hasSentRecently.getAndSet(false);
+            if (received.getAndSet(now) == now && !isInUse(hasSent)) {
                 environment.executor().execute(task);
             }
         };
@@ -96,9 +101,13 @@ final class PeerConnections {
         }
     }
 
-    /** Returns whether a stream that the peer dialed is open, or a snapshot is in flight. */
-    private boolean isInUse() {
-        return Stream.of(StreamType.values()).anyMatch(peer.streams()::hasStreamDialedByPeer)
+    /**
+     * Returns whether a snapshot is in flight, or the remote keeps a stream open. Its stream does not count while ours
+     * are unused, because two members that are each other's remotes would otherwise never expire.
+     */
+    private boolean isInUse(boolean hasSent) {
+        boolean hasStream = Stream.of(StreamType.values()).anyMatch(peer.streams()::hasStreamDialedByPeer);
+        return (hasStream && (hasSent || !isNeeded))
                 || !peer.stats().snapshots().isEmpty();
     }
 
@@ -140,22 +149,27 @@ final class PeerConnections {
     /** Starts the peer and, unless it is a remote, its dialers and prober. */
     void start() {
         peer.start();
-        startMonitoring();
+        isStarted = true;
+        startDialers();
+        startProber();
     }
 
     /** Starts the dialers and the prober of a remote that has been {@linkplain Peer#promote promoted}. */
     void promoted() {
         idleCheck.cancel();
         peer.announce();
-        if (peer.dialect() == Dialect.PUSH) {
-            dialers.expectStreams();
-        }
-        startMonitoring();
+        startDialers();
+        startProber();
     }
 
-    private void startMonitoring() {
-        if (!peer.isRemote() && isMonitored.compareAndSet(false, true)) {
+    private void startDialers() {
+        if (isStarted && (isNeeded || !peer.isRemote()) && isDialed.compareAndSet(false, true)) {
             dialers.start();
+        }
+    }
+
+    private void startProber() {
+        if (!peer.isRemote() && isProbed.compareAndSet(false, true)) {
             prober.start();
         }
     }

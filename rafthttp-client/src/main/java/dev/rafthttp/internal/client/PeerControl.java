@@ -26,12 +26,8 @@ import org.jspecify.annotations.Nullable;
  */
 public interface PeerControl {
     /**
-     * Queues a message like {@link RaftTransport#send(Envelope)}, but may delay the write until {@link #flush}. Use
-     * this method instead of {@link RaftTransport#sendAll} if you need the result of each message.
-     *
-     * @return false if the message was dropped. A queued message may still be dropped later
-     */
-    boolean enqueue(Envelope envelope);
+     * Queues a message like {@link RaftTransport#send(Envelope)}, but may delay the write until {@link #flush}. */
+    void enqueue(Envelope envelope);
 
     /**
      * Starts writing the messages in the lane where {@code envelope} was queued. This call is cheap if the lane has

@@ -117,7 +117,7 @@ public final class PeerManager implements PeerControl {
         if (to == null) {
             droppedForUnknown(envelope);
         } else {
-            to.peerFor(envelope).send(envelope);
+            to.recipient().send(envelope);
         }
     }
 
@@ -140,13 +140,13 @@ public final class PeerManager implements PeerControl {
     }
 
     @Override
-    public boolean enqueue(Envelope envelope) {
+    public void enqueue(Envelope envelope) {
         PeerConnections to = peers.get(envelope.peer());
         if (to == null) {
             droppedForUnknown(envelope);
-            return false;
+        } else {
+            to.recipient().enqueue(envelope);
         }
-        return to.peerFor(envelope).enqueue(envelope);
     }
 
     @Override
@@ -170,7 +170,7 @@ public final class PeerManager implements PeerControl {
     public CompletionStage<Void> sendWithBackpressure(Envelope envelope) {
         PeerConnections to = peers.get(envelope.peer());
         if (to != null) {
-            return to.peerFor(envelope).sendWithBackpressure(envelope);
+            return to.recipient().sendWithBackpressure(envelope);
         }
         droppedForUnknown(envelope);
         return RaftCallback.ACCEPTED;
@@ -305,7 +305,7 @@ public final class PeerManager implements PeerControl {
     @Override
     public BooleanSupplier watchQueue(Envelope envelope) {
         PeerConnections to = peers.get(envelope.peer());
-        return to == null ? () -> false : to.peerFor(envelope).watchQueue(envelope);
+        return to == null ? () -> false : to.recipient().watchQueue(envelope);
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.client;
 
 import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
@@ -31,6 +32,7 @@ import org.eclipse.jetty.client.Result;
 import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 
 /** Converts a peer's error responses to exceptions. */
@@ -50,13 +52,26 @@ final class ResponseErrors {
     private ResponseErrors() {}
 
     /**
+     * @param dialect the dialect of the requested stream; irrelevant for a post
      * @param cluster the local cluster ID
      * @param body the response body, possibly empty
      */
     static RaftTransportException of(
-            RequestKind asked, ClusterId cluster, MemberId peer, URI url, int status, HttpFields headers, String body) {
+            RequestKind asked,
+            Dialect dialect,
+            ClusterId cluster,
+            MemberId peer,
+            URI url,
+            int status,
+            HttpFields headers,
+            String body) {
         String subject = "peer " + peer + " at " + url;
         String text = body.strip();
+        if (asked == RequestKind.STREAM && isEtcdsRejectionOfPush(status, headers)) {
+            // Not permanent, because the response does not prove that it comes from a member.
+            return new PeerUnreachableException(subject + " responded with 405, as etcd does; probably a "
+                    + Protocol.dialectMismatch(Dialect.PUSH));
+        }
         return switch (RejectionReason.meaning(asked, cluster, headers::get, status, text)) {
             case REMOVED ->
                 new RemovedMemberException(
@@ -68,7 +83,9 @@ final class ResponseErrors {
                         + LogText.shortened(headers.get(Protocol.CLUSTER_ID), MAX_QUOTED_CHARACTERS) + ")");
             case OTHER_MEMBER ->
                 new ClusterMismatchException(subject + " has a different member ID; check the peer URL");
-            case OTHER_DIALECT -> new IncompatibleVersionException(subject + " rejected the stream: dialect mismatch");
+            case OTHER_DIALECT ->
+                new IncompatibleVersionException(
+                        subject + " rejected the stream: " + Protocol.dialectMismatch(dialect));
             case TOO_LARGE -> new FrameTooLargeException(subject + " rejected the message as too large (413)");
             case UNREACHABLE ->
                 new PeerUnreachableException(subject + " responded with " + status + " \""
@@ -77,6 +94,13 @@ final class ResponseErrors {
                                 ? ""
                                 : " (response is not from cluster " + cluster + ")"));
         };
+    }
+
+    /** WIRE: etcd allows only GET under its stream path, and states no cluster ID when it rejects another method. */
+    private static boolean isEtcdsRejectionOfPush(int status, HttpFields headers) {
+        return status == HttpStatus.METHOD_NOT_ALLOWED_405
+                && "GET".equals(headers.get(HttpHeader.ALLOW))
+                && !headers.contains(Protocol.CLUSTER_ID);
     }
 
     static RaftTransportException ofPost(ClusterId cluster, MemberId peer, URI url, Response response, String body) {
@@ -89,7 +113,9 @@ final class ResponseErrors {
 
     private static RaftTransportException of(
             RequestKind asked, ClusterId cluster, MemberId peer, URI url, Response response, String body) {
-        RaftTransportException error = of(asked, cluster, peer, url, response.getStatus(), response.getHeaders(), body);
+        Dialect dialect = HttpMethod.GET.is(response.getRequest().getMethod()) ? Dialect.ETCD : Dialect.PUSH;
+        RaftTransportException error =
+                of(asked, dialect, cluster, peer, url, response.getStatus(), response.getHeaders(), body);
         error.initCause(new RejectionResponse(response.getStatus(), headers(response), body));
         return error;
     }

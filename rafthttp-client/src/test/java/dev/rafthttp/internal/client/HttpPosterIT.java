@@ -11,6 +11,7 @@ import static dev.rafthttp.internal.client.Transports.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests {@code POST /raft} against a peer that rejects streams. */
+/** Tests {@code POST /raft} against a peer without streams, mostly in etcd's dialect. */
 class HttpPosterIT {
     private static final String NO_CONTENT = "HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: c1\r\n\r\n";
 
@@ -50,28 +51,25 @@ class HttpPosterIT {
         peer.close();
     }
 
-    /**
-     * Starts the transport and waits until both streams are rejected, so that messages are sent through the pipeline.
-     */
     private void start(TestConfig config, URI... urls) {
-        manager = Transports.started(config, reports, urls);
-        await().until(() -> peer.requests(ScriptedPeer.STREAM_MSGAPP).size() >= 2
-                && peer.requests(ScriptedPeer.STREAM_MESSAGE).size() >= 2);
+        manager = new SendingTransport(config.build(), reports);
+        manager.addPeer(REMOTE, List.of(urls), Dialect.ETCD);
+        manager.start();
     }
 
     @Test
-    void shouldPostMessageWhenNoStreamIsAttached() {
+    void shouldPostMsgSnapWithDigestInPushDialect() {
         List<Message> bodies = new CopyOnWriteArrayList<>();
         peer.on(POST, (headers, in, out) -> {
             bodies.add(Message.parseFrom(headers.readBody(in)));
             out.write(ReceivedHeaders.ascii(NO_CONTENT));
         });
-        start(config(), peer.url());
+        manager = Transports.started(config(), reports, peer.url());
 
-        manager.send(heartbeat(7));
+        manager.send(snapshot(7));
 
         await().until(() -> lane(manager, Lane.PIPELINE).delivered() == 1);
-        assertThat(bodies).containsExactly(heartbeat(7));
+        assertThat(bodies).containsExactly(snapshot(7));
         assertThat(lane(manager, Lane.PIPELINE).sent()).isEqualTo(1);
         assertThat(lane(manager, Lane.PIPELINE).inDoubt()).isZero();
         assertThat(lane(manager, Lane.PIPELINE).dropped()).isEmpty();
@@ -82,8 +80,8 @@ class HttpPosterIT {
                         .containsExactlyInAnyOrder(
                                 "Host: 127.0.0.1:" + peer.url().getPort(),
                                 "Content-Type: application/protobuf",
-                                "Content-Digest: crc32c=:3EJBMQ==:",
-                                "Content-Length: " + heartbeat(7).getSerializedSize(),
+                                "Content-Digest: crc32c=:j1gl4Q==:",
+                                "Content-Length: " + snapshot(7).getSerializedSize(),
                                 "X-Server-From: a1",
                                 "X-Server-Version: 3.6.0",
                                 "X-Min-Cluster-Version: 3.0.0",

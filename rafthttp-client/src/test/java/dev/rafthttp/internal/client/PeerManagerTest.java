@@ -315,18 +315,19 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldUseOnlyPipelineForRemote() {
-        peer.respond(POST, NO_CONTENT);
+    void shouldDialRemoteWhenThereIsMessageForIt() {
         peer.acceptStreams();
         manager.start();
         manager.addRemote(REMOTE, List.of(peer.url()));
+        assertThat(peer.requests(ScriptedPeer.STREAM_MESSAGE)).isEmpty();
 
         manager.send(heartbeat(1));
         manager.send(Transports.app(1));
 
-        await().until(() -> lane(manager, Lane.PIPELINE).delivered() == 2);
+        await().until(() -> lane(manager, Lane.MESSAGE).sent() == 1
+                && lane(manager, Lane.MSGAPP).sent() == 1);
         assertThat(peer(manager).remote()).isTrue();
-        assertThat(peer.requests(ScriptedPeer.STREAM_MESSAGE)).isEmpty();
+        assertThat(peer.requests(POST)).isEmpty();
         assertThat(peer.requests(ScriptedPeer.PROBE)).isEmpty();
     }
 

@@ -6,7 +6,6 @@ import static dev.rafthttp.internal.client.ScriptedPeer.STREAM_MSGAPP;
 import static dev.rafthttp.internal.client.Transports.NOWHERE;
 import static dev.rafthttp.internal.client.Transports.REMOTE;
 import static dev.rafthttp.internal.client.Transports.config;
-import static dev.rafthttp.internal.client.Transports.heartbeat;
 import static dev.rafthttp.internal.client.Transports.lane;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -178,7 +177,8 @@ class RefusedDialIT extends DialFixture {
         start(config(), peer.url());
         await().until(() -> peer.requests(STREAM_MSGAPP).size() >= 2
                 && peer.requests(STREAM_MESSAGE).size() >= 2);
-        manager.send(heartbeat(1));
+        manager.send(Transports.snapshot(1));
+
         await().until(() -> lane(manager, Lane.PIPELINE).dropped().size() == 1);
 
         await().until(() -> !reports.removals().isEmpty());

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
@@ -91,6 +92,17 @@ class ResponseErrorsTest {
     }
 
     @Test
+    void shouldNameBothDialectsWhenEtcdRejectsPushStream() {
+        assertThat(of(
+                        RequestKind.STREAM,
+                        405,
+                        "Method Not Allowed\n",
+                        HttpFields.build().put("Allow", "GET")))
+                .isExactlyInstanceOf(PeerUnreachableException.class)
+                .hasMessageContainingAll("this member uses push and its peer uses etcd", "--peer-dialect");
+    }
+
+    @Test
     void shouldIncludeRemoteClusterIdOnMismatch() {
         assertThat(of(RequestKind.POST, 412, "cluster ID mismatch\n", headers("dead")))
                 .hasMessageEndingWith("belongs to another cluster (ID dead)");
@@ -145,7 +157,7 @@ class ResponseErrorsTest {
     }
 
     private static RaftTransportException of(RequestKind kind, int status, String body, HttpFields headers) {
-        return ResponseErrors.of(kind, Transports.CLUSTER, PEER, URL, status, headers, body);
+        return ResponseErrors.of(kind, Dialect.PUSH, Transports.CLUSTER, PEER, URL, status, headers, body);
     }
 
     private static HttpFields.Mutable headers(String cluster) {

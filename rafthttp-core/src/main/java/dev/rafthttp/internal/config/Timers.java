@@ -52,9 +52,10 @@ public record Timers(
      * @param min initial delay of a push stream's jittered exponential backoff
      * @param max maximum delay of that backoff
      * @param afterRejection delay after a rejection that is likely to persist, such as a cluster ID mismatch
-     * @param pull delay before redialing a stream in etcd's dialect
+     * @param hurried maximum delay of a push stream while its messages are being dropped. This is the rate at which
+     *     etcd redials, so it is also the minimum delay in etcd's dialect
      */
-    public record Redial(Duration min, Duration max, Duration afterRejection, Duration pull) {
+    public record Redial(Duration min, Duration max, Duration afterRejection, Duration hurried) {
         static final Redial DEFAULT =
                 new Redial(Duration.ofMillis(50), Duration.ofSeconds(1), Duration.ofSeconds(5), Duration.ofMillis(100));
     }

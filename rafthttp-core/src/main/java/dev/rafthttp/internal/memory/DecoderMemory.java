@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.memory;
 
+import dev.rafthttp.internal.util.Invariants;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -21,7 +22,6 @@ public final class DecoderMemory {
      */
     public static final int FREE_BYTES = 16 << 10;
 
-    private final MemoryBudget budget;
     private final long poolBytes;
 
     // Guarded by this.
@@ -29,18 +29,12 @@ public final class DecoderMemory {
     private long pooledBytes;
     private @Nullable Reservation privileged;
 
-    DecoderMemory(MemoryBudget budget) {
-        this.budget = budget;
-        this.poolBytes = budget.maxBytes() / 16;
+    DecoderMemory(long budgetBytes) {
+        this.poolBytes = budgetBytes / 16;
     }
 
-    /**
-     * Opens a reservation for one stream.
-     *
-     * @param onGranted runs when a denied request should be retried. Called on any thread; must not block
-     */
-    public Reservation open(Runnable onGranted) {
-        return new Reservation(onGranted);
+    Reservation open(MemoryBudget budget, Runnable onGranted) {
+        return new Reservation(budget, onGranted);
     }
 
     private boolean grant(Reservation stream) {
@@ -63,6 +57,7 @@ public final class DecoderMemory {
 
     /** The memory for one stream's current message. */
     public final class Reservation {
+        private final MemoryBudget budget;
         private final Runnable onGranted;
 
         // Guarded by the enclosing instance.
@@ -77,7 +72,8 @@ public final class DecoderMemory {
          */
         private volatile boolean inUse;
 
-        private Reservation(Runnable onGranted) {
+        private Reservation(MemoryBudget budget, Runnable onGranted) {
+            this.budget = budget;
             this.onGranted = onGranted;
         }
 
@@ -122,6 +118,9 @@ public final class DecoderMemory {
         }
 
         private void setCharged(long bytes) {
+            assert bytes <= granted && pooledBytes >= 0 && pooledBytes <= poolBytes
+                    : Invariants.violation("a stream charges " + bytes + " of " + granted
+                            + " granted bytes, and the pool has granted " + pooledBytes + " of " + poolBytes);
             budget.charge(bytes - charged);
             charged = bytes;
         }

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.memory;
 
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.util.Invariants;
 import dev.rafthttp.internal.util.LogText;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -62,11 +63,12 @@ public final class MemoryBudget {
     private static final MemoryBudget PROCESS = new MemoryBudget(bytesFor(HEAP_BYTES));
 
     private final long maxBytes;
-    private final AtomicLong usedBytes = new AtomicLong();
-    private final AtomicLong blockBufferBytes = new AtomicLong();
-    private final AtomicInteger peers = new AtomicInteger();
-    private final List<Reclaimable> consumers = new CopyOnWriteArrayList<>();
-    private final Pressure pressure = new Pressure();
+    private final AtomicLong usedBytes;
+    private final AtomicLong blockBufferBytes;
+    private final AtomicInteger peers;
+    private final List<Reclaimable> consumers;
+    private final Pressure pressure;
+    private final ChargeLedger ledger = new ChargeLedger();
     private final Quota requests;
     private final Quota unauthenticatedRequests;
     private final Quota snapshots;
@@ -110,12 +112,42 @@ public final class MemoryBudget {
 
     public MemoryBudget(long maxBytes) {
         this.maxBytes = maxBytes;
+        this.usedBytes = new AtomicLong();
+        this.blockBufferBytes = new AtomicLong();
+        this.peers = new AtomicInteger();
+        this.consumers = new CopyOnWriteArrayList<>();
+        this.pressure = new Pressure();
         this.requests = Quota.forRequests(this);
         this.unauthenticatedRequests = requests.newUnauthenticatedShare();
         this.snapshots = Quota.forSnapshots(this);
         this.compressionContexts = new CompressionContexts(maxBytes);
-        this.msgAppStreams = new DecoderMemory(this);
-        this.messageStreams = new DecoderMemory(this);
+        this.msgAppStreams = new DecoderMemory(maxBytes);
+        this.messageStreams = new DecoderMemory(maxBytes);
+    }
+
+    private MemoryBudget(MemoryBudget shared) {
+        this.maxBytes = shared.maxBytes;
+        this.usedBytes = shared.usedBytes;
+        this.blockBufferBytes = shared.blockBufferBytes;
+        this.peers = shared.peers;
+        this.consumers = shared.consumers;
+        this.pressure = shared.pressure;
+        this.requests = shared.requests.viewFor(this, null);
+        this.unauthenticatedRequests = shared.unauthenticatedRequests.viewFor(this, requests);
+        this.snapshots = shared.snapshots.viewFor(this, null);
+        this.compressionContexts = shared.compressionContexts;
+        this.msgAppStreams = shared.msgAppStreams;
+        this.messageStreams = shared.messageStreams;
+    }
+
+    /** Returns a view of this budget for one transport. It shares everything but the {@link #ledger}. */
+    public MemoryBudget newView() {
+        return new MemoryBudget(this);
+    }
+
+    /** Returns the record of what has been charged through this object, excluding other views. */
+    public ChargeLedger ledger() {
+        return ledger;
     }
 
     /**
@@ -202,9 +234,13 @@ public final class MemoryBudget {
         return compressionContexts;
     }
 
-    /** Returns the memory for decoding the streams of one type. */
-    public DecoderMemory streams(StreamType type) {
-        return type == StreamType.MSGAPP ? msgAppStreams : messageStreams;
+    /**
+     * Opens the reservation in which one stream decodes its messages.
+     *
+     * @param onGranted runs when a denied request should be retried. Called on any thread; must not block
+     */
+    public DecoderMemory.Reservation reserveForStream(StreamType type, Runnable onGranted) {
+        return (type == StreamType.MSGAPP ? msgAppStreams : messageStreams).open(this, onGranted);
     }
 
     /** Returns the number of peers that share this budget, or 1 if there are none. */
@@ -253,12 +289,14 @@ public final class MemoryBudget {
 
     /** Adds to the used memory, even beyond the limit. May be called with a lock held. */
     public void charge(long bytes) {
-        usedBytes.addAndGet(bytes);
+        long used = usedBytes.addAndGet(bytes);
+        assert used >= 0 : Invariants.violation("the memory budget has " + used + " bytes in use");
+        ledger.record(bytes);
     }
 
     /** Subtracts from the used memory. May be called with a lock held. */
     public void release(long bytes) {
-        usedBytes.addAndGet(-bytes);
+        charge(-bytes);
     }
 
     /** Charges the buffer for a checksummed or compressed block. A negative size releases it. */

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.memory;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.util.Invariants;
 import dev.rafthttp.internal.util.LogText;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +32,7 @@ public final class Quota {
     private final String name;
     private final long maxBytes;
     private final int freeBytes;
-    private final AtomicLong usedBytes = new AtomicLong();
+    private final AtomicLong usedBytes;
 
     /**
      * Creates a top-level quota, which draws directly on the budget.
@@ -43,6 +44,17 @@ public final class Quota {
     }
 
     private Quota(MemoryBudget budget, @Nullable Quota parent, String name, long maxBytes, int freeBytes) {
+        this(budget, parent, name, maxBytes, freeBytes, new AtomicLong());
+    }
+
+    private Quota(
+            MemoryBudget budget,
+            @Nullable Quota parent,
+            String name,
+            long maxBytes,
+            int freeBytes,
+            AtomicLong usedBytes) {
+        this.usedBytes = usedBytes;
         this.budget = budget;
         this.parent = parent;
         this.name = name;
@@ -75,6 +87,11 @@ public final class Quota {
     /** Creates the share of all unauthenticated senders, which is as large as a member's. */
     Quota newUnauthenticatedShare() {
         return new Quota(budget, this, "unauthenticated requests", maxBytes / 3 * 2, SMALL_FREE_BYTES);
+    }
+
+    /** Returns the same quota for a {@linkplain MemoryBudget#newView view} of its budget, and of its parent. */
+    Quota viewFor(MemoryBudget view, @Nullable Quota parentView) {
+        return new Quota(view, parentView, name, maxBytes, freeBytes, usedBytes);
     }
 
     /** Opens a charge for one request. */
@@ -125,7 +142,8 @@ public final class Quota {
     }
 
     private void release(long bytes) {
-        usedBytes.addAndGet(-bytes);
+        long used = usedBytes.addAndGet(-bytes);
+        assert used >= 0 : Invariants.violation(name + " use " + used + " bytes");
         if (parent != null) {
             parent.release(bytes);
         } else {

@@ -25,10 +25,10 @@ import dev.rafthttp.internal.peer.dial.DialTarget;
 import dev.rafthttp.internal.peer.dial.Dialers;
 import dev.rafthttp.internal.peer.receive.DuplicateMemberDetector;
 import dev.rafthttp.internal.peer.receive.PostReceiver;
-import dev.rafthttp.internal.peer.send.OrderedPosts;
 import dev.rafthttp.internal.peer.send.Pipeline;
 import dev.rafthttp.internal.peer.send.Poster;
 import dev.rafthttp.internal.peer.send.StreamWriter;
+import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Mailbox;
@@ -39,7 +39,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -47,8 +46,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The link to one member: {@linkplain #pick picks} the queue of each outbound message, and creates and closes the
- * link's components. Corresponds to etcd's {@code peer}, or to its {@code remote} if there are no streams.
+ * The link to one member: {@linkplain #pick picks} the lane of each outbound message, and creates and closes the
+ * link's components. Corresponds to etcd's {@code peer}, and to its {@code remote}.
  *
  * <p>The link performs no I/O and owns no thread, so the same code runs on Jetty and in the simulation. The network
  * code reports who is at the other end to {@link #identity}, attaches connections to {@link #streams}, and passes
@@ -71,34 +70,6 @@ public final class Peer {
      * pipeline, where they cannot delay heartbeats.
      */
     private static final int MAX_FALLBACK_BYTES = 64 << 10;
-
-    /** Where a message is queued, and how it is then sent. */
-    private enum Route {
-        MSGAPP_STREAM(Lane.MSGAPP, StreamType.MSGAPP),
-        MESSAGE_STREAM(Lane.MESSAGE, StreamType.MESSAGE),
-        /** Waits in the msgapp writer's queue, from which {@link OrderedPosts} moves it to the pipeline. */
-        ORDERED_POST(Lane.PIPELINE, StreamType.MSGAPP),
-        POST(Lane.PIPELINE, null);
-
-        /** The lane that sends the message, and whose size limit applies. */
-        final Lane lane;
-
-        /** The writer that queues the message, or null if the pipeline does. */
-        final @Nullable StreamType writer;
-
-        Route(Lane lane, @Nullable StreamType writer) {
-            this.lane = lane;
-            this.writer = writer;
-        }
-
-        static Route of(Lane lane) {
-            return switch (lane) {
-                case MSGAPP -> MSGAPP_STREAM;
-                case MESSAGE -> MESSAGE_STREAM;
-                case PIPELINE -> POST;
-            };
-        }
-    }
 
     private final PeerEnvironment environment;
     private final MemberId id;
@@ -147,12 +118,9 @@ public final class Peer {
         this.bulk = new Mailbox(environment.writeScheduler()::executeBulk);
 
         RestartDetector restarts = new RestartDetector(() -> identity().incarnation());
-        this.pipeline =
-                new Pipeline(config, environment.scheduler(), bulk, poster, this.urls, events, restarts::nodeActive);
-        boolean dials = !remote && dialect == Dialect.PUSH;
-        OrderedPosts fallback = dialect == Dialect.PUSH ? new OrderedPosts(pipeline, bulk, events) : null;
-        this.msgApp = new StreamWriter(StreamType.MSGAPP, dials, environment, bulk, events, fallback);
-        this.message = new StreamWriter(StreamType.MESSAGE, dials, environment, mailbox, events, null);
+        this.pipeline = new Pipeline(config, environment.scheduler(), bulk, poster, this.urls, events);
+        this.msgApp = new StreamWriter(StreamType.MSGAPP, dialect, environment, bulk, events);
+        this.message = new StreamWriter(StreamType.MESSAGE, dialect, environment, mailbox, events);
 
         this.streams = new PeerStreams(environment, dialect, events, mailbox, msgApp, message, pipeline, restarts);
         this.posts = new PostReceiver(environment, events, streams.inbox());
@@ -176,49 +144,34 @@ public final class Peer {
      */
     public boolean enqueue(Envelope envelope) {
         QueuedMessage queued = new QueuedMessage(envelope);
-        Route route = pick(envelope, queued.size());
-        DropReason rejected = rejection(envelope, route.lane, queued.size());
+        Lane lane = pick(envelope, queued.size());
+        DropReason rejected = rejection(envelope, lane, queued.size());
         if (rejected != null) {
-            drop(envelope, route.lane, rejected);
+            drop(envelope, lane, rejected);
             return false;
         }
-        if (route.writer == null) {
-            return pipeline.offer(queued);
-        }
-        StreamWriter writer = streams.writer(route.writer);
-        if (envelope.group() != Envelope.NO_GROUP && !writer.isUsable()) {
-            // A post cannot carry a group's message, so there is no fallback.
-            drop(envelope, route.lane, DropReason.UNREACHABLE);
-            return false;
-        }
-        return writer.offer(queued);
+        return lane == Lane.PIPELINE ? pipeline.offer(queued) : writer(lane).offer(queued);
     }
 
-    /** Chooses the queue of a message, given the streams that are usable now. Corresponds to etcd's {@code pick}. */
-    private Route pick(Envelope envelope, int bytes) {
+    /** Chooses the lane of a message. Corresponds to etcd's {@code pick}. */
+    Lane pick(Envelope envelope, int bytes) {
         MessageType type = envelope.message().getType();
         if (envelope.group() != Envelope.NO_GROUP) {
-            return Route.of(Lane.inGroup(type));
+            return Lane.inGroup(type);
         }
-        if (closed) {
-            // The message will be dropped, so the route only determines which drop counter is incremented.
-            return remote ? Route.POST : Route.of(Lane.of(type));
+        Lane lane = Lane.of(type);
+        if (dialect == Dialect.PUSH
+                || closed
+                || lane == Lane.PIPELINE
+                || writer(lane).isUsable()) {
+            return lane;
         }
-        if (type == MessageType.MsgSnap) {
-            return Route.POST;
-        }
-        if (type == MessageType.MsgApp) {
-            if (msgApp.isUsable()) {
-                return Route.MSGAPP_STREAM;
-            }
-            if (dialect == Dialect.PUSH) {
-                return Route.ORDERED_POST;
-            }
-            if (bytes > MAX_FALLBACK_BYTES) {
-                return Route.POST;
-            }
-        }
-        return message.isUsable() ? Route.MESSAGE_STREAM : Route.POST;
+        // WIRE: in etcd's dialect only the peer opens streams, which it does not until it knows this member.
+        return message.isUsable() && bytes <= MAX_FALLBACK_BYTES ? Lane.MESSAGE : Lane.PIPELINE;
+    }
+
+    private StreamWriter writer(Lane lane) {
+        return lane == Lane.MSGAPP ? msgApp : message;
     }
 
     /**
@@ -232,10 +185,10 @@ public final class Peer {
             if (type == MessageType.MsgApp) {
                 msgApp.flush();
             }
-            // Also flush the message lane, because a MsgApp may have fallen back to it.
+            // Also flush the message lane, because a MsgApp may have fallen back to it in etcd's dialect.
             message.flush();
         } else if (delay.isZero() || !GroupFrames.isHeartbeat(type)) {
-            (Lane.inGroup(type) == Lane.MSGAPP ? msgApp : message).flush();
+            writer(Lane.inGroup(type)).flush();
         } else if (!isHeartbeatFlushScheduled.get() && isHeartbeatFlushScheduled.compareAndSet(false, true)) {
             environment.scheduler().schedule(this::flushHeartbeats, delay.toNanos());
         }
@@ -253,30 +206,27 @@ public final class Peer {
      */
     public CompletionStage<Void> sendWithBackpressure(Envelope envelope) {
         QueuedMessage queued = new QueuedMessage(envelope);
-        Route route = pick(envelope, queued.size());
-        if (route.lane == Lane.PIPELINE
+        Lane lane = pick(envelope, queued.size());
+        if (lane == Lane.PIPELINE
                 || envelope.group() != Envelope.NO_GROUP
-                || rejection(envelope, route.lane, queued.size()) != null) {
+                || rejection(envelope, lane, queued.size()) != null) {
             send(envelope);
             return RaftCallback.ACCEPTED;
         }
-        return streams.writer(Objects.requireNonNull(route.writer)).put(queued);
+        return writer(lane).put(queued);
     }
 
-    /** Returns a condition that holds while the message's route is the same, and no queue on it has been discarded. */
+    /**
+     * Returns a condition that holds while the message would be treated as it would be now, and its queue has not been
+     * discarded.
+     */
     public BooleanSupplier watchQueue(Envelope envelope) {
         int bytes = MessageSize.of(envelope.message());
-        Route route = pick(envelope, bytes);
-        long clears = clears(route);
-        return () -> !closed && pick(envelope, bytes) == route && clears(route) == clears;
-    }
-
-    /** Returns how often the queues on a route have been discarded. */
-    private long clears(Route route) {
-        long ofWriter =
-                route.writer == null ? 0 : streams.writer(route.writer).queue().clears();
-        long ofPipeline = route.lane == Lane.PIPELINE ? pipeline.queue().clears() : 0;
-        return ofWriter + ofPipeline;
+        Lane lane = pick(envelope, bytes);
+        MessageQueue queue =
+                lane == Lane.PIPELINE ? pipeline.queue() : writer(lane).queue();
+        long resets = queue.resets();
+        return () -> !closed && pick(envelope, bytes) == lane && queue.resets() == resets;
     }
 
     /** Returns the reason why a message cannot be sent on a lane, or null if it can be sent. */
@@ -428,11 +378,6 @@ public final class Peer {
 
     PeerEnvironment environment() {
         return environment;
-    }
-
-    /** Visible for testing. */
-    Lane laneOf(Envelope envelope) {
-        return pick(envelope, MessageSize.of(envelope.message())).lane;
     }
 
     /** Visible for testing. */

@@ -39,7 +39,7 @@ public final class PeerIdentity {
 
     /** Records the incarnation that sent an authenticated request, or null if it states none, as with etcd. */
     public void requested(@Nullable Incarnation sender) {
-        // A remote is not dialed, so only the rejection of the next post would reveal its new node. A request from
+        // Without a stream to the peer, only the rejection of the next post would reveal its new node. A request from
         // another process proves nothing, because it may be late.
         Incarnation known = incarnation();
         if (known != null && known.precedes(sender)) {

@@ -56,6 +56,7 @@ final class Watchdog {
     }
 
     void start() {
+        mailbox.assertCurrent();
         if (!peer.isClosed()) {
             lastTickNanos = environment.scheduler().nanoTime();
             timer = environment.scheduler().repeat(this::tick, periodNanos, periodNanos);
@@ -63,6 +64,7 @@ final class Watchdog {
     }
 
     void stop() {
+        mailbox.assertCurrent();
         timer.cancel();
     }
 
@@ -95,6 +97,7 @@ final class Watchdog {
     }
 
     private void checkSilence(long silenceNanos, boolean mayTimeOut) {
+        mailbox.assertCurrent();
         if (silenceNanos == NO_STREAM) {
             // The peer was already reported as unreachable when its streams closed.
             return;

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.protocol;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
 
@@ -151,5 +152,12 @@ public final class Protocol {
             case MSGAPP -> PULL_MSGAPP_PATH + "/" + reader;
             case MESSAGE -> PULL_MESSAGE_PATH + "/" + reader;
         };
+    }
+
+    /** Describes a stream that fails because its two members use different dialects, with the remedy. */
+    public static String dialectMismatch(Dialect own) {
+        Dialect other = own == Dialect.PUSH ? Dialect.ETCD : Dialect.PUSH;
+        return RejectionReason.DIALECT_MISMATCH.text() + ": this member uses " + own.label() + " and its peer uses "
+                + other.label() + "; set the same dialect on both (--peer-dialect, or peerDialect in Java)";
     }
 }

@@ -171,10 +171,6 @@ public final class FairQueue {
         return message;
     }
 
-    boolean hasReadyFlow() {
-        return nextRound() != null;
-    }
-
     /**
      * Among the priorities with a ready flow, returns the one that has been served least. The urgent priority has a
      * weight of zero, so it is always served first.

@@ -8,6 +8,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.MemoryBudget.Usage;
+import dev.rafthttp.internal.util.Invariants;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -57,12 +58,16 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     /** A copy of the queued message count that can be read without the lock. */
     private final AtomicInteger messages = new AtomicInteger();
 
+    /** What this queue has charged to the budget, for queued and dequeued messages. */
+    private long chargedBytes;
+
     private long losslessBytes;
     private int pausedSources;
     private volatile long progressNanos;
-    private long clears;
+    private long resets;
     private boolean registered;
-    private boolean closed;
+    /** Why new messages are dropped, or null while they are accepted. */
+    private @Nullable DropReason rejection;
 
     /**
      * Creates an empty queue.
@@ -83,18 +88,17 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
 
     /** Adds a message. Returns false if the message was dropped, in which case the drop has already been reported. */
     public boolean offer(QueuedMessage message) {
-        DropReason rejection = null;
+        DropReason reason;
         synchronized (this) {
-            if (closed) {
-                rejection = DropReason.CLOSED;
-            } else if (queue.offer(message, maxFlowMessages)) {
+            reason = rejection;
+            if (reason == null && queue.offer(message, maxFlowMessages)) {
                 added(message);
-            } else {
-                rejection = DropReason.QUEUE_FULL;
+            } else if (reason == null) {
+                reason = DropReason.QUEUE_FULL;
             }
         }
-        if (rejection != null) {
-            onDrop.accept(message.envelope(), rejection);
+        if (reason != null) {
+            onDrop.accept(message.envelope(), reason);
             return false;
         }
         return !budget.enforce(message.bytes) || !isDropped(message);
@@ -135,8 +139,10 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     }
 
     private CompletionStage<Void> add(QueuedMessage message, boolean alwaysWaits) {
+        DropReason reason;
         synchronized (this) {
-            if (!closed) {
+            reason = rejection;
+            if (reason == null) {
                 Flow flow = queue.flowOf(message.envelope());
                 if (alwaysWaits || isFull(flow, message)) {
                     message.backpressure = new CompletableFuture<>();
@@ -150,7 +156,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
                 return message.backpressure == null ? RaftCallback.ACCEPTED : message.backpressure;
             }
         }
-        onDrop.accept(message.envelope(), DropReason.CLOSED);
+        onDrop.accept(message.envelope(), reason);
         return RaftCallback.ACCEPTED;
     }
 
@@ -170,9 +176,31 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         if (queue.messages() == 1 && inFlight.isEmpty()) {
             recordProgress();
         }
-        budget.charge(message.bytes);
+        charge(message.bytes);
         losslessBytes += message.droppable ? 0 : message.bytes;
         messages.setRelease(queue.messages());
+    }
+
+    /** Charges the budget, after a change of the queue or of the dequeued messages. Negative bytes are released. */
+    private void charge(long bytes) {
+        budget.charge(bytes);
+        chargedBytes += bytes;
+        assert chargedBytes == heldBytes() && losslessBytes >= 0 && pausedSources >= 0
+                : Invariants.violation("a queue holds " + heldBytes() + " bytes, but has charged " + chargedBytes + " ("
+                        + losslessBytes + " lossless, " + pausedSources + " paused sources)");
+    }
+
+    private long heldBytes() {
+        long bytes = queue.bytes();
+        for (Dequeued dequeued : inFlight) {
+            bytes += dequeued.bytes;
+        }
+        return bytes;
+    }
+
+    /** Returns whether no message is queued, and all dequeued ones have been released. */
+    public synchronized boolean isSettled() {
+        return queue.messages() == 0 && inFlight.isEmpty();
     }
 
     /**
@@ -267,8 +295,8 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
                 if (!inFlight.remove(this)) {
                     return;
                 }
+                charge(-bytes);
             }
-            budget.release(bytes);
             backpressure.forEach(stage -> stage.complete(null));
         }
     }
@@ -313,10 +341,18 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         }
     }
 
+    /** Drops the messages that are added from now on for this reason, or accepts them again if it is null. */
+    public synchronized void reject(@Nullable DropReason reason) {
+        assert rejection != DropReason.CLOSED || reason == DropReason.CLOSED
+                : Invariants.violation("a closed queue is reopened");
+        resets += rejection == reason ? 0 : 1;
+        rejection = reason;
+    }
+
     /** Drops all queued messages. */
     public void clear(DropReason reason) {
         synchronized (this) {
-            clears++;
+            resets++;
         }
         report(remove(queue::drain), reason, null);
     }
@@ -328,16 +364,16 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
      */
     public Runnable discard(Consumer<Envelope> dropped) {
         synchronized (this) {
-            clears++;
+            resets++;
         }
         List<QueuedMessage> removed = remove(queue::drain);
         removed.forEach(message -> dropped.accept(message.envelope()));
         return () -> removed.forEach(message -> resumeSource(message, null));
     }
 
-    /** Returns the number of calls to {@link #clear} and {@link #discard}. */
-    public synchronized long clears() {
-        return clears;
+    /** Returns how often the queue has been emptied, or has begun or ceased to reject messages. */
+    public synchronized long resets() {
+        return resets;
     }
 
     /**
@@ -346,9 +382,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
      * @param failure the exception with which pending backpressure stages fail, or null to complete them normally
      */
     public void close(@Nullable Throwable failure) {
-        synchronized (this) {
-            closed = true;
-        }
+        reject(DropReason.CLOSED);
         budget.unregister(this);
         report(remove(queue::drain), DropReason.CLOSED, failure);
     }
@@ -356,7 +390,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     private synchronized List<QueuedMessage> remove(Supplier<List<QueuedMessage>> selection) {
         List<QueuedMessage> dropped = selection.get();
         dropped.forEach(message -> message.dropped = true);
-        budget.release(removed(dropped));
+        charge(-removed(dropped));
         return dropped;
     }
 
@@ -389,17 +423,6 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     /** Suspends delivery from the envelope's flow; see {@link FairQueue#hold}. */
     synchronized Flow hold(Envelope envelope) {
         return queue.hold(envelope);
-    }
-
-    /** Suspends delivery from the envelope's flow, and returns the action that resumes it. Run that action once. */
-    public Runnable suspend(Envelope envelope) {
-        Flow flow = hold(envelope);
-        return () -> resume(flow);
-    }
-
-    /** Returns whether a message is queued in a flow that is not suspended. */
-    public synchronized boolean hasReadyMessage() {
-        return queue.hasReadyFlow();
     }
 
     /** Resumes a held flow, and returns whether it has messages. */

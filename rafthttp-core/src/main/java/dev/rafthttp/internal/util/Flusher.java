@@ -70,6 +70,7 @@ public final class Flusher {
 
     /** Runs the step again, even if it is waiting for an asynchronous event. Must be called from a mailbox event. */
     public void resume() {
+        mailbox.assertCurrent();
         if (waiting) {
             runStep();
         } else {

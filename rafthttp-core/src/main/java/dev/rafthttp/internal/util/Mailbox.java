@@ -4,6 +4,7 @@ import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,6 +37,12 @@ public final class Mailbox implements Executor {
     private final Runnable turn = this::runTurn;
     private final Executor executor;
 
+    /**
+     * The thread that is running an event, if any. Not volatile: a thread only compares it with itself, and has cleared
+     * its own write before the event ends.
+     */
+    private @Nullable Thread owner;
+
     /** Accessed only by the owning thread. */
     private int eventsLeft;
 
@@ -66,7 +73,13 @@ public final class Mailbox implements Executor {
 
     /** Ends the current turn, so that the remaining events run on the executor. Call this from a long-running event. */
     public void endTurn() {
+        assertCurrent();
         eventsLeft = 0;
+    }
+
+    /** Asserts that the caller runs in one of this mailbox's events. */
+    public void assertCurrent() {
+        assert Thread.currentThread().equals(owner) : Invariants.violation("called outside the mailbox");
     }
 
     private void runTurn() {
@@ -80,13 +93,16 @@ public final class Mailbox implements Executor {
         } while (pending.decrementAndGet() > 0);
     }
 
-    private static void handle(Runnable event) {
+    private void handle(Runnable event) {
+        owner = Thread.currentThread();
         try {
             Interrupts.runUserCode(event);
         } catch (Throwable e) {
             // Do not rethrow, because the current thread may be an unrelated caller that did not post the failed event.
             FatalErrors.report(e);
             LOG.error("unexpected error while handling a peer event", e);
+        } finally {
+            owner = null;
         }
     }
 }

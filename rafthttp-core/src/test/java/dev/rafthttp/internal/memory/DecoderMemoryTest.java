@@ -21,7 +21,7 @@ class DecoderMemoryTest {
     private final List<String> woken = new ArrayList<>();
 
     private Reservation open(String name) {
-        return budget.streams(StreamType.MSGAPP).open(() -> woken.add(name));
+        return budget.reserveForStream(StreamType.MSGAPP, () -> woken.add(name));
     }
 
     @Test
@@ -48,7 +48,7 @@ class DecoderMemoryTest {
         }
 
         assertThat(open("small").tryReserve(100_000)).isTrue();
-        assertThat(budget.streams(StreamType.MESSAGE).open(() -> {}).tryReserve(16 * MIB))
+        assertThat(budget.reserveForStream(StreamType.MESSAGE, () -> {}).tryReserve(16 * MIB))
                 .isTrue();
     }
 
@@ -81,7 +81,7 @@ class DecoderMemoryTest {
         long largest = MessageSize.maxHeapBytes(budget.maxMessageBytes());
         Map<Reservation, Long> unfinished = new LinkedHashMap<>();
         for (int i = 0; i < 64; i++) {
-            unfinished.put(budget.streams(StreamType.values()[i % 2]).open(() -> {}), 0L);
+            unfinished.put(budget.reserveForStream(StreamType.values()[i % 2], () -> {}), 0L);
         }
 
         while (!unfinished.isEmpty()) {

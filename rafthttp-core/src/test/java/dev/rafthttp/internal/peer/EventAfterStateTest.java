@@ -146,18 +146,6 @@ class EventAfterStateTest {
     }
 
     @Test
-    void shouldDropWaitingAppendsBeforePostIsInDoubt() {
-        PeerParts.dialFailed(peer, StreamType.MSGAPP, PeerHarness.URL, CUT, false);
-        send(MessageType.MsgApp);
-        send(MessageType.MsgApp);
-        observe(PeerEvent.InDoubt.class, Lane.MSGAPP);
-
-        poster.outcome(0).failed(CUT);
-
-        assertEmptyAfterOneDrop(DropReason.STREAM_LOST);
-    }
-
-    @Test
     void shouldCountOutcomeBeforeSnapshotEnded() {
         observe(PeerEvent.SnapshotEnded.class, Lane.PIPELINE);
 

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.peer;
 
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
+import static dev.rafthttp.fixture.TestMessages.snapshot;
 import static dev.rafthttp.internal.peer.send.WriterHarness.assertWritten;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -189,15 +190,13 @@ class FailureTest {
             assertThat(each.closeCause()).isNotNull();
             assertThat(peer.activeSince()).isEmpty();
         }
-        PeerParts.writer(peer, StreamType.MESSAGE).dialFailed();
-        PeerParts.writer(peer, StreamType.MSGAPP).dialFailed();
         poster.endAtOnce(Poster.Outcome::delivered);
         for (int i = 0; i < 20; i++) {
-            send(peer, heartbeat(i));
+            send(peer, snapshot(i));
         }
         poster.endAtOnce(outcome -> outcome.failed(new IOException("reset")));
         for (int i = 0; i < 20; i++) {
-            send(peer, heartbeat(i));
+            send(peer, snapshot(i));
         }
         assertThat(poster.posts()).hasSize(40);
         StreamReceiver receiver = peer.streams()
@@ -310,12 +309,10 @@ class FailureTest {
     @FieldSource("FAILURES")
     void shouldPostNextMessageWhenPosterThrows(Throwable failure) {
         Peer peer = peer();
-        PeerParts.writer(peer, StreamType.MESSAGE).dialFailed();
-        PeerParts.writer(peer, StreamType.MSGAPP).dialFailed();
         poster.endAtOnce(outcome -> FailureTest.<RuntimeException>sneakyThrow(failure));
 
         for (int i = 0; i < 20; i++) {
-            send(peer, heartbeat(i));
+            send(peer, snapshot(i));
         }
 
         assertThat(poster.posts()).hasSize(20);

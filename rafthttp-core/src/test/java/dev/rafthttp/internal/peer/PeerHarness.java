@@ -79,8 +79,8 @@ public final class PeerHarness {
 
     /** Detaches both lanes by failing a dial on each. */
     public void failDials() {
-        PeerParts.writer(peer, StreamType.MSGAPP).dialFailed();
-        PeerParts.writer(peer, StreamType.MESSAGE).dialFailed();
+        PeerParts.writer(peer, StreamType.MSGAPP).dialFailed(null);
+        PeerParts.writer(peer, StreamType.MESSAGE).dialFailed(null);
     }
 
     /** Accepts an inbound stream. */

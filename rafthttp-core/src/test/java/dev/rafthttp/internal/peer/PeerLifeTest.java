@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.peer;
 
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
+import static dev.rafthttp.fixture.TestMessages.snapshot;
 import static dev.rafthttp.internal.peer.PeerHarness.ID;
 import static dev.rafthttp.internal.peer.PeerHarness.frames;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -251,8 +252,7 @@ class PeerLifeTest {
 
     @Test
     void shouldBecomeActiveWhenPostIsDelivered() {
-        harness.failDials();
-        harness.send(heartbeat(1));
+        harness.send(snapshot(1));
 
         harness.poster.outcome(0).delivered();
 

@@ -34,7 +34,7 @@ public final class PeerParts {
     }
 
     public static Lane laneOf(Peer peer, Envelope envelope) {
-        return peer.laneOf(envelope);
+        return peer.pick(envelope, envelope.message().getSerializedSize());
     }
 
     public static DialTarget dialTarget(Peer peer) {

@@ -31,12 +31,16 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests lane selection and drops for outbound messages. */
 class PeerSendTest {
     private final PeerHarness harness = new PeerHarness();
+    /** Posts all messages until a stream is attached. */
+    private final PeerHarness etcd = new PeerHarness(builder -> builder, Dialect.ETCD, false);
+
     private final ScriptedSink msgApp = new ScriptedSink();
     private final ScriptedSink message = new ScriptedSink();
 
@@ -92,7 +96,6 @@ class PeerSendTest {
 
     @Test
     void shouldFallBackToMessageLaneInEtcdDialectUnlessMsgAppIsLarge() {
-        PeerHarness etcd = new PeerHarness(builder -> builder, Dialect.ETCD, false);
         etcd.attach(StreamType.MESSAGE, message);
 
         etcd.send(app(1, 60 << 10), app(2, 1 << 20), heartbeat(1));
@@ -102,22 +105,51 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldPostEverythingWhenBothLanesAreDetached() {
-        harness.failDials();
+    void shouldPostEverythingInEtcdDialectWhenBothLanesAreDetached() {
+        etcd.send(app(1), heartbeat(1), proposal(1));
 
-        harness.send(app(1), heartbeat(1), proposal(1));
-
-        assertThat(harness.posted()).containsExactly("MsgApp 1", "MsgHeartbeat 1", "MsgProp 1");
+        assertThat(etcd.posted()).containsExactly("MsgApp 1", "MsgHeartbeat 1", "MsgProp 1");
     }
 
     @Test
-    void shouldPostAllMessagesToRemote() {
-        PeerHarness remote = new PeerHarness(builder -> builder, true);
+    void shouldDropAndReportMessagesAfterFailedDialUntilStreamOpens() {
+        harness.failDials();
+        harness.attach(StreamType.MESSAGE, message);
 
-        remote.send(app(1), heartbeat(1));
+        harness.send(app(1), heartbeat(1));
+        harness.attach(StreamType.MSGAPP, msgApp);
+        harness.send(app(2));
+        harness.settle();
 
-        assertThat(remote.posted()).containsExactly("MsgApp 1", "MsgHeartbeat 1");
-        assertThat(remote.peer.status().remote()).isTrue();
+        assertThat(harness.posted()).isEmpty();
+        assertThat(writtenTo(message)).containsExactly("MsgHeartbeat 1");
+        assertThat(harness.status(Lane.MSGAPP).dropped()).containsExactly(entry(DropReason.UNREACHABLE, 1L));
+        assertThat(harness.status(Lane.MSGAPP).sent()).isOne();
+        assertThat(harness.raft.unreachable()).containsExactly(ID);
+    }
+
+    @Test
+    void shouldPostMsgSnapAfterFailedDial() {
+        harness.failDials();
+
+        harness.send(snapshot(1));
+
+        assertThat(harness.posted()).containsExactly("MsgSnap 1");
+    }
+
+    @Test
+    void shouldEndWatchWhenLaneIsDetachedOrAttachedAgain() {
+        BooleanSupplier whileDialing = harness.peer.watchQueue(Envelope.of(app(1)));
+        harness.failDials();
+        BooleanSupplier whileDetached = harness.peer.watchQueue(Envelope.of(app(2)));
+        harness.failDials();
+
+        assertThat(whileDialing.getAsBoolean()).isFalse();
+        assertThat(whileDetached.getAsBoolean()).isTrue();
+
+        harness.attach(StreamType.MSGAPP, msgApp);
+
+        assertThat(whileDetached.getAsBoolean()).isFalse();
     }
 
     @Test
@@ -190,25 +222,23 @@ class PeerSendTest {
 
     @Test
     void shouldDropMessagesWhenPipelineIsFull() {
-        harness.failDials();
         for (int i = 0; i < 100; i++) {
-            harness.peer.send(Envelope.of(heartbeat(i)));
+            etcd.peer.send(Envelope.of(heartbeat(i)));
         }
 
-        assertThat(harness.status(Lane.PIPELINE).sent()).isEqualTo(4);
-        assertThat(harness.status(Lane.PIPELINE).queuedMessages()).isEqualTo(64);
-        assertThat(harness.status(Lane.PIPELINE).dropped()).containsExactly(entry(DropReason.NO_ROUTE, 32L));
+        assertThat(etcd.status(Lane.PIPELINE).sent()).isEqualTo(4);
+        assertThat(etcd.status(Lane.PIPELINE).queuedMessages()).isEqualTo(64);
+        assertThat(etcd.status(Lane.PIPELINE).dropped()).containsExactly(entry(DropReason.NO_ROUTE, 32L));
     }
 
     @Test
     void shouldApplyPeerSizeLimitToPosts() {
-        harness.failDials();
-        harness.peer.streams().limitsAnnounced(new StreamLimits(1 << 10, 16));
+        etcd.peer.streams().limitsAnnounced(new StreamLimits(1 << 10, 16));
 
-        harness.send(proposal(1, 2 << 10), proposal(2, 500));
+        etcd.send(proposal(1, 2 << 10), proposal(2, 500));
 
-        assertThat(harness.status(Lane.PIPELINE).sent()).isOne();
-        assertThat(harness.status(Lane.PIPELINE).dropped()).containsExactly(entry(DropReason.TOO_LARGE, 1L));
+        assertThat(etcd.status(Lane.PIPELINE).sent()).isOne();
+        assertThat(etcd.status(Lane.PIPELINE).dropped()).containsExactly(entry(DropReason.TOO_LARGE, 1L));
     }
 
     @Test
@@ -249,8 +279,7 @@ class PeerSendTest {
         harness.settle();
         assertThat(harness.status(Lane.MESSAGE).lastFailure()).contains(new LaneFailure(reset, "connection reset"));
 
-        harness.failDials();
-        harness.send(heartbeat(1));
+        harness.send(snapshot(1));
         harness.poster.outcome(0).failed(new IOException());
         harness.settle();
         assertThat(harness.status(Lane.PIPELINE).lastFailure().orElseThrow().reason())
@@ -274,19 +303,18 @@ class PeerSendTest {
 
     @Test
     void shouldReportUnreachableOncePerSecondWhenPipelineOverflows() {
-        harness.failDials();
         for (int i = 0; i < 68; i++) {
-            harness.peer.send(Envelope.of(heartbeat(i)));
+            etcd.peer.send(Envelope.of(heartbeat(i)));
         }
         for (int millis = 0; millis < 2500; millis += 10) {
-            harness.poster.outcome(millis / 10).delivered();
-            harness.peer.send(Envelope.of(heartbeat(1)));
-            harness.peer.send(Envelope.of(heartbeat(2)));
-            harness.fixture.scheduler.advance(Duration.ofMillis(10));
+            etcd.poster.outcome(millis / 10).delivered();
+            etcd.peer.send(Envelope.of(heartbeat(1)));
+            etcd.peer.send(Envelope.of(heartbeat(2)));
+            etcd.fixture.scheduler.advance(Duration.ofMillis(10));
         }
-        harness.settle();
+        etcd.settle();
 
-        assertThat(harness.raft.unreachable()).hasSize(3);
+        assertThat(etcd.raft.unreachable()).hasSize(3);
     }
 
     @Test
@@ -316,7 +344,6 @@ class PeerSendTest {
         harness.settle();
         assertThat(harness.raft.unreachable()).hasSize(2);
         harness.send(heartbeat(1));
-        harness.poster.outcome(0).failed(new IOException("connection refused"));
         harness.settle();
         assertThat(harness.raft.unreachable()).hasSize(3);
     }
@@ -347,9 +374,8 @@ class PeerSendTest {
 
     @Test
     void shouldReportSnapshotFailureWhenPipelineIsFull() {
-        harness.failDials();
-        for (int i = 0; i < 68; i++) {
-            harness.send(proposal(i));
+        for (int i = 0; i < 67; i++) {
+            harness.send(snapshot(i));
         }
         harness.send(snapshot(1));
 
@@ -451,27 +477,25 @@ class PeerSendTest {
 
     @Test
     void shouldNotReportUnreachableWhenPostFailsAfterClose() {
-        harness.failDials();
-        harness.send(heartbeat(1), heartbeat(2));
-        harness.peer.close();
+        etcd.send(heartbeat(1), heartbeat(2));
+        etcd.peer.close();
 
-        harness.poster.outcome(0).rejected(new PeerUnreachableException("500"));
-        harness.poster.outcome(1).failed(new IOException("closed"));
-        harness.settle();
+        etcd.poster.outcome(0).rejected(new PeerUnreachableException("500"));
+        etcd.poster.outcome(1).failed(new IOException("closed"));
+        etcd.settle();
 
-        assertThat(harness.raft.unreachable()).isEmpty();
-        assertThat(harness.peer.activeSince()).isEmpty();
+        assertThat(etcd.raft.unreachable()).isEmpty();
+        assertThat(etcd.peer.activeSince()).isEmpty();
     }
 
     @Test
     void shouldReportRemovalFromPostResponse() {
-        harness.failDials();
         RemovedMemberException removed = new RemovedMemberException(MemberId.parse("2"), "member 1 was removed");
-        harness.poster.endAtOnce(outcome -> outcome.rejected(removed));
+        etcd.poster.endAtOnce(outcome -> outcome.rejected(removed));
 
-        harness.send(heartbeat(1));
-        harness.settle();
+        etcd.send(heartbeat(1));
+        etcd.settle();
 
-        assertThat(harness.raft.removals()).containsExactly(removed);
+        assertThat(etcd.raft.removals()).containsExactly(removed);
     }
 }

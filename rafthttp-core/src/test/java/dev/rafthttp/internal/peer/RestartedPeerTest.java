@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.peer;
 
 import static dev.rafthttp.fixture.TestMessages.proposal;
+import static dev.rafthttp.fixture.TestMessages.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Dialect;
@@ -68,13 +69,13 @@ class RestartedPeerTest {
     void shouldDropQueuedPostsWhenPeerAnnouncesAnotherIncarnation(Dialect dialect) {
         PeerHarness harness = new PeerHarness(builder -> builder, dialect, true);
         harness.peer.identity().incarnationAnnounced(incarnation("a"));
-        harness.send(proposal(1), proposal(2), proposal(3), proposal(4));
+        harness.send(snapshot(1), snapshot(2), snapshot(3), snapshot(4));
 
         harness.peer.identity().incarnationAnnounced(incarnation("a.1"));
         harness.poster.outcome(0).rejected(new PeerUnreachableException("outcome unknown"));
         harness.settle();
 
-        assertThat(harness.posted()).containsExactly("MsgProp 1", "MsgProp 2", "MsgProp 3");
+        assertThat(harness.posted()).containsExactly("MsgSnap 1", "MsgSnap 2", "MsgSnap 3");
         assertThat(harness.status(Lane.PIPELINE).dropped()).containsEntry(DropReason.STREAM_LOST, 1L);
     }
 

@@ -188,10 +188,7 @@ final class Admission {
      */
     private static void checkDialect(Peer peer, Dialect requested) throws RejectedException {
         if (peer.dialect() != requested) {
-            throw new RejectedException(
-                    RejectionReason.DIALECT_MISMATCH,
-                    "request uses the " + requested.label() + " dialect, but member " + peer.id()
-                            + " is configured for " + peer.dialect().label());
+            throw new RejectedException(RejectionReason.DIALECT_MISMATCH, Protocol.dialectMismatch(peer.dialect()));
         }
     }
 

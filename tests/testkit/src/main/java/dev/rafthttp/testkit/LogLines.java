@@ -26,10 +26,10 @@ public final class LogLines implements AutoCloseable {
         }
     };
 
-    private LogLines(String source) {
+    private LogLines(String source, Level level) {
         logger = (Logger) LoggerFactory.getLogger(source);
         levelBefore = logger.getLevel();
-        logger.setLevel(Level.INFO);
+        logger.setLevel(level);
         logger.setAdditive(false);
         appender.start();
         logger.addAppender(appender);
@@ -37,12 +37,17 @@ public final class LogLines implements AutoCloseable {
 
     /** Captures the logger of the given class. */
     public static LogLines of(Class<?> source) {
-        return new LogLines(source.getName());
+        return new LogLines(source.getName(), Level.INFO);
     }
 
     /** Captures the logger with the given name. Use this for a package or for a class that the test cannot access. */
     public static LogLines named(String source) {
-        return new LogLines(source);
+        return new LogLines(source, Level.INFO);
+    }
+
+    /** Like {@link #of}, but also captures the DEBUG level. */
+    public static LogLines debugOf(Class<?> source) {
+        return new LogLines(source.getName(), Level.DEBUG);
     }
 
     /** Returns all captured events. */

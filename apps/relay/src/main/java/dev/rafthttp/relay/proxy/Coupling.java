@@ -235,6 +235,7 @@ final class Coupling {
 
     /** Performs the transitions that the current state allows. Runs after every event. */
     private void advance() {
+        mailbox.assertCurrent();
         if (needsSource() && streams.dialSource()) {
             source = Source.OPENING;
         }
@@ -271,12 +272,14 @@ final class Coupling {
     }
 
     private void closeIfHalfOpen() {
+        mailbox.assertCurrent();
         if (isHalfOpen()) {
             closeBoth(new PeerUnreachableException("timed out waiting for stream " + link + " to open"));
         }
     }
 
     private void sourceLost(Throwable cause) {
+        mailbox.assertCurrent();
         if (hasSource() || source == Source.OPENING) {
             detach(cause);
             // Include the writer's ID in the exception, because the sink's log messages mention only the reader.
@@ -287,6 +290,7 @@ final class Coupling {
     }
 
     private void closeBoth(Throwable cause) {
+        mailbox.assertCurrent();
         closeSink(cause);
         closeSource(cause);
     }
@@ -313,6 +317,7 @@ final class Coupling {
     }
 
     private void reject(RaftTransportException cause) {
+        mailbox.assertCurrent();
         StreamRequest waiting = reader;
         reader = null;
         if (waiting != null) {

@@ -52,7 +52,7 @@ public final class Outgoing {
     private final Tap tap;
     private final RaftObserver raft;
     private final @Nullable FaultInjector faults;
-    private final boolean isTestCluster;
+
     private final int maxMessageBytes;
     private final PeerLimits peerLimits;
     private final DropListener drops;
@@ -80,9 +80,8 @@ public final class Outgoing {
     }
 
     /**
-     * @param instruments the observers of outgoing messages. Outside a test cluster, the tap receives only queued
-     *     messages. The Raft observer also receives dropped ones, so that it can detect a candidate whose vote requests
-     *     reach no peer
+     * @param instruments the observers of outgoing messages. They also see those that the transport drops, such as
+     *     the vote requests of a candidate that reaches no peer
      */
     public Outgoing(
             MemberId member,
@@ -99,7 +98,7 @@ public final class Outgoing {
         this.tap = instruments.tap();
         this.raft = instruments.raft();
         this.faults = instruments.faults().orElse(null);
-        this.isTestCluster = instruments.nemesis().isPresent();
+
         this.maxMessageBytes = maxMessageBytes;
         this.peerLimits = peerLimits;
         this.drops = drops;
@@ -150,13 +149,12 @@ public final class Outgoing {
         Envelope envelope = routed.toEnvelope();
         peers.sent(envelope);
         unflushed.add(envelope);
-        if (isTestCluster) {
-            // The history needs every message before its response.
-            tap.observe(routed);
-        }
-        boolean isQueued = faults == null ? transport.peers().enqueue(envelope) : enqueueWith(faults, routed, envelope);
-        if (isQueued && !isTestCluster) {
-            tap.observe(routed);
+        tap.observe(routed);
+        if (faults == null) {
+            transport.peers().enqueue(envelope);
+        } else if (faults.fault(routed, routed.lane(), pathToPeer(routed)).isEmpty()) {
+            transport.peers().enqueue(envelope);
+            faults.passed(routed);
         }
     }
 
@@ -276,15 +274,6 @@ public final class Outgoing {
         raft.observe(snapshot.group(), member.value(), snapshot.to(), snapshot.message());
         tap.observe(snapshot);
         return faults == null || !faults.dropsSnapshot(snapshot, pathToPeer(snapshot));
-    }
-
-    private boolean enqueueWith(FaultInjector injector, RoutedMessage routed, Envelope envelope) {
-        if (injector.fault(routed, routed.lane(), pathToPeer(routed)).isPresent()) {
-            return true;
-        }
-        boolean isQueued = transport.peers().enqueue(envelope);
-        injector.passed(routed);
-        return isQueued;
     }
 
     private NodePath pathToPeer(RoutedMessage routed) {

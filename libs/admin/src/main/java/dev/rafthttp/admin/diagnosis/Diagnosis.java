@@ -3,12 +3,15 @@ package dev.rafthttp.admin.diagnosis;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
+import dev.rafthttp.PeerStatus.LaneFailure;
+import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.TlsStatus;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.TransportStatus.Removal;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.admin.raft.RaftStatus.State;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.util.LogText;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,6 +56,7 @@ public final class Diagnosis {
     /** Problem kinds, most urgent first. */
     private enum Kind {
         REMOVED(true),
+        DIALECT_MISMATCH(true),
         NO_LEADER(true),
         NO_QUORUM(true),
         UNROUTED(true),
@@ -232,6 +236,7 @@ public final class Diagnosis {
     }
 
     private void checkLink(MemberId from, PeerStatus peer) {
+        checkDialect(peer);
         if (peer.remote() || unavailable.contains(from) || unavailable.contains(peer.id())) {
             return;
         }
@@ -254,6 +259,17 @@ public final class Diagnosis {
                         "Message size limits differ between " + name(from) + " (" + limits.local() + " bytes) and "
                                 + name(peer.id()) + " (" + limits.peer() + " bytes)"
                                 + "; set --max-message-bytes to the same value on both members"));
+    }
+
+    private void checkDialect(PeerStatus peer) {
+        LaneStatus lane = Objects.requireNonNull(peer.lanes().get(Lane.MESSAGE));
+        lane.lastFailure()
+                .map(LaneFailure::reason)
+                .filter(reason -> !lane.attached() && reason.contains(RejectionReason.DIALECT_MISMATCH.text()))
+                .ifPresent(reason -> add(
+                        Kind.DIALECT_MISMATCH,
+                        name(peer.id()),
+                        "Cannot connect to " + name(peer.id()) + ": " + reason));
     }
 
     private void add(Kind kind, String message) {

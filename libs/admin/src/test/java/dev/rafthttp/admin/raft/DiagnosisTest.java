@@ -5,6 +5,7 @@ import static dev.rafthttp.raftpb.MessageType.MsgVote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
@@ -12,8 +13,10 @@ import dev.rafthttp.TlsStatus;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.diagnosis.Diagnosis;
 import dev.rafthttp.admin.diagnosis.Problem;
+import dev.rafthttp.internal.protocol.Protocol;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -144,6 +147,20 @@ class DiagnosisTest extends ObserverFixture {
                         "warning",
                         "Message size limits differ between a (1000 bytes) and b (500 bytes); set"
                                 + " --max-message-bytes to the same value on both members"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 1", "true, 0"})
+    void shouldReportDialectMismatchUntilStreamOpens(boolean isAttached, int problems) {
+        var failure = Optional.of(new PeerStatus.LaneFailure(Instant.EPOCH, Protocol.dialectMismatch(Dialect.PUSH)));
+        var lane = new PeerStatus.LaneStatus(
+                isAttached, false, 0, 0, 0, 0, 0, 0, Map.of(), 0, 0, failure, PeerStatus.Encoding.NONE);
+        List<PeerStatus> peers = List.of(status(B, Map.of(Lane.MSGAPP, lane, Lane.MESSAGE, lane), Optional.empty()));
+        var transport = new TransportStatus(A, new ClusterId(1), peers, memory(0), Optional.empty(), TlsStatus.NONE);
+
+        assertThat(diagnosis.problems(observer.status(), List.of(transport)))
+                .filteredOn(problem -> problem.message().contains("uses push and its peer uses etcd"))
+                .hasSize(problems);
     }
 
     @Test

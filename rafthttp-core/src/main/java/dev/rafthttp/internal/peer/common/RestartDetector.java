@@ -35,7 +35,7 @@ public final class RestartDetector {
     }
 
     /**
-     * Records that the peer's node has accepted a post or sent a message. A sidecar keeps its outbound streams when its
+     * Records that the peer's node has sent a message. A sidecar keeps its outbound streams when its
      * node is replaced, so it may send no request.
      */
     public void nodeActive() {

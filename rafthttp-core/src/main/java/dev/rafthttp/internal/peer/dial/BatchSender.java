@@ -217,6 +217,7 @@ public final class BatchSender implements DialedStream, StreamSink {
     }
 
     private void postNext() {
+        mailbox.assertCurrent();
         if (!closed && inFlight == null && (stream == null || backpressure || pendingBytes > 0 || ending)) {
             int bytes = backpressure ? 0 : (int) Math.min(pendingBytes, batchBytes);
             Position position =
@@ -304,6 +305,7 @@ public final class BatchSender implements DialedStream, StreamSink {
     }
 
     private void onResponse(Post post, Batch.Response response) {
+        mailbox.assertCurrent();
         inFlight = null;
         retries = 0;
         backpressure = !response.isConsumed();
@@ -350,6 +352,7 @@ public final class BatchSender implements DialedStream, StreamSink {
     }
 
     private void onFailure(Post post, RaftTransportException cause) {
+        mailbox.assertCurrent();
         if (cause instanceof FrameTooLargeException && post.bytes > MIN_BYTES) {
             maxBatchBytes = Math.max(MIN_BYTES, post.bytes / 2);
             batchBytes = maxBatchBytes;
@@ -364,6 +367,7 @@ public final class BatchSender implements DialedStream, StreamSink {
     }
 
     private void end(Throwable cause) {
+        mailbox.assertCurrent();
         if (closed) {
             return;
         }

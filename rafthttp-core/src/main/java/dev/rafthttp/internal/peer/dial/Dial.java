@@ -90,6 +90,7 @@ final class Dial implements DialedStream.Listener {
     }
 
     void start(StreamType type, long timeoutNanos) {
+        peer.mailbox().assertCurrent();
         this.timeoutNanos = timeoutNanos;
         try {
             stream = spec.isBatched()
@@ -237,12 +238,14 @@ final class Dial implements DialedStream.Listener {
 
     /** Closes a push stream without losing messages. */
     void finish() {
+        peer.mailbox().assertCurrent();
         state = State.FINISHING;
         stream().finish();
     }
 
     /** Closes the stream and its successor. */
     void abort(Throwable cause) {
+        peer.mailbox().assertCurrent();
         if (stream != null && state != State.ENDED) {
             state = State.ABORTED;
             stream.close(cause);
@@ -251,6 +254,7 @@ final class Dial implements DialedStream.Listener {
     }
 
     void abortSuccessor(Throwable cause) {
+        peer.mailbox().assertCurrent();
         Dial next = successor;
         if (next != null) {
             next.abort(cause);
@@ -260,6 +264,7 @@ final class Dial implements DialedStream.Listener {
     }
 
     void schedule(long delayNanos, Runnable event) {
+        peer.mailbox().assertCurrent();
         timers.put(
                 event,
                 scheduler.schedule(

@@ -35,7 +35,7 @@ public record DialTarget(
         var event = new PeerEvent.DialFailed(type, cause, isCanceled);
         if (dialect == Dialect.ETCD && type == StreamType.MSGAPP) {
             // The dialed stream is inbound. In the bulk mailbox, the event could be overtaken by the next StreamOpened.
-            msgApp.dialFailed();
+            msgApp.dialFailed(null);
             events.emit(event);
         } else {
             writer(type).dialFailed(event);

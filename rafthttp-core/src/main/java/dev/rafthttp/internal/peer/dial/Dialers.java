@@ -1,7 +1,9 @@
 package dev.rafthttp.internal.peer.dial;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
+import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.Mailbox;
 import java.time.Duration;
 import java.util.List;
@@ -12,7 +14,6 @@ import java.util.stream.Stream;
 /** The dialers of a peer's two lanes. Thread-safe: mutating methods post an event to the peer's mailbox. */
 public final class Dialers {
 
-    private final DialTarget peer;
     private final Mailbox mailbox;
     private final RandomGenerator random;
 
@@ -20,19 +21,28 @@ public final class Dialers {
     private final List<StreamDialer> lanes;
 
     public Dialers(PeerEnvironment environment, Connector connector, DialTarget peer) {
-        this.peer = peer;
+
         this.mailbox = peer.mailbox();
         this.random = environment.random();
         this.lanes = Stream.of(StreamType.values())
                 .map(type -> new StreamDialer(environment, connector, peer, type))
                 .toList();
-        peer.restarts().onStart(() -> mailbox.executeLater(() -> lanes.forEach(StreamDialer::skipBackoff)));
+        peer.restarts().onStart(this::peerStarted);
+        if (peer.dialect() == Dialect.PUSH) {
+            // Raft's response may use the other lane, so both are redialed sooner.
+            Flusher demand = new Flusher(mailbox, () -> {
+                lanes.forEach(StreamDialer::hurry);
+                return false;
+            });
+            peer.msgApp().onStreamNeeded(demand::signalLater);
+            peer.message().onStreamNeeded(demand::signalLater);
+        }
     }
 
-    /** Allows the lanes of a remote to queue messages. Call when its streams are about to be dialed. */
-    public void expectStreams() {
-        peer.msgApp().expectDial();
-        peer.message().expectDial();
+    private void peerStarted() {
+        // Tell the lanes on this thread, which may be about to deliver a message to which Raft responds at once.
+        lanes.forEach(StreamDialer::expectStream);
+        mailbox.executeLater(() -> lanes.forEach(StreamDialer::skipBackoff));
     }
 
     /** Starts dialing, unless dials are triggered on demand by the application. */

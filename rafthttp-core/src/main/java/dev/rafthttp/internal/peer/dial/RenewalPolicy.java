@@ -73,6 +73,7 @@ final class RenewalPolicy {
      * @param replaced the stream that it renews, if any
      */
     void opened(Dial dial, @Nullable Dial replaced) {
+        peer.mailbox().assertCurrent();
         if (dial.spec.isBatched()) {
             isModeConfirmed &= usesBatches;
         } else {
@@ -91,6 +92,7 @@ final class RenewalPolicy {
 
     /** Extends the fallback, if any, that a failed renewal of {@code dial} has tried to end. */
     void renewalFailed(Dial dial, ConnectionSpec tried) {
+        peer.mailbox().assertCurrent();
         if (!tried.url().equals(dial.spec.url())) {
             urlAttempts++;
             urlAttemptNanos = now() + ADVERTISED_URL_NANOS;
@@ -103,6 +105,7 @@ final class RenewalPolicy {
 
     /** Returns to streams, because the peer does not support batches. */
     void batchesUnsupported() {
+        peer.mailbox().assertCurrent();
         usesBatches = false;
     }
 

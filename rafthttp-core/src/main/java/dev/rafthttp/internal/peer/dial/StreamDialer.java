@@ -50,6 +50,12 @@ final class StreamDialer {
     /** The dial timeout multiplier of a successor, which needs an additional round trip and delays no messages. */
     private static final int RENEWAL_TIMEOUT_MULTIPLIER = 2;
 
+    /**
+     * A hurried dialer pauses at least this many times as long as its last dial took, so that it does not keep a peer
+     * busy with TLS handshakes.
+     */
+    private static final int MIN_PAUSE_PER_DIAL = 4;
+
     // Bounds of the delay after a failed renewal. A corrected certificate is in use well within a minute.
     private static final long MIN_RENEWAL_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long MAX_RENEWAL_RETRY_NANOS = TimeUnit.SECONDS.toNanos(16);
@@ -69,6 +75,7 @@ final class StreamDialer {
     private final Connector connector;
     private final DialTarget peer;
     private final StreamType type;
+    private final boolean isAutomatic;
     private final Backoff backoff;
     private final Backoff renewalBackoff;
     private final RenewalPolicy policy;
@@ -77,6 +84,15 @@ final class StreamDialer {
     private Mode mode;
     private @Nullable Dial current;
     private Cancellable redialTimer = Cancellable.NONE;
+
+    /** When the redial timer fires. */
+    private long redialNanos;
+
+    /** When the next dial is due if messages are being dropped.  */
+    private long hurriedRedialNanos;
+
+    /** Until when messages count as being dropped. */
+    private long hurryUntilNanos;
 
     /**
      * Multiplier for the dial timeout; doubles each time a dial times out. With a fixed timeout, every dial to an
@@ -99,11 +115,13 @@ final class StreamDialer {
         this.connector = connector;
         this.peer = peer;
         this.type = type;
-        this.mode = environment.hooks().isAutoDial(peer.id(), type) ? Mode.REDIAL : Mode.ON_REQUEST;
+        this.isAutomatic = environment.hooks().isAutoDial(peer.id(), type);
+        this.mode = isAutomatic ? Mode.REDIAL : Mode.ON_REQUEST;
+        this.hurryUntilNanos = environment.scheduler().nanoTime();
         // In etcd's dialect, never redial faster than etcd does. Jitter can halve the delay, so double the minimum.
         long min = peer.dialect() == Dialect.PUSH
                 ? timers.redial().min().toNanos()
-                : 2 * timers.redial().pull().toNanos();
+                : 2 * timers.redial().hurried().toNanos();
         this.backoff = new Backoff(min, Math.max(min, timers.redial().max().toNanos()), environment.random());
         this.renewalBackoff = new Backoff(MIN_RENEWAL_RETRY_NANOS, MAX_RENEWAL_RETRY_NANOS, environment.random());
         this.policy = new RenewalPolicy(environment, connector, peer);
@@ -112,6 +130,7 @@ final class StreamDialer {
 
     /** Starts dialing, unless dials are triggered on demand by the application. */
     void start() {
+        peer.mailbox().assertCurrent();
         if (mode == Mode.REDIAL) {
             dial();
         }
@@ -119,6 +138,7 @@ final class StreamDialer {
 
     /** Dials now, or after the current dial ends. */
     void dial() {
+        peer.mailbox().assertCurrent();
         if (current != null) {
             if (mode == Mode.ON_REQUEST) {
                 mode = Mode.REQUESTED;
@@ -131,13 +151,31 @@ final class StreamDialer {
             try {
                 dialCurrent(policy.initial(), null);
             } catch (RuntimeException | Error e) {
-                onFailed(peer.urls().pick(), State.DIALING, reportUnexpected(e));
+                onFailed(peer.urls().pick(), State.DIALING, reportUnexpected(e), 0);
             }
+        }
+    }
+
+    /** Lets messages wait for the dial that {@link #skipBackoff} is about to start. Thread-safe. */
+    void expectStream() {
+        if (isAutomatic && peer.dialect() == Dialect.PUSH) {
+            peer.writer(type).peerStarted();
+        }
+    }
+
+    /** Shortens the backoff for a while, because messages are being dropped. */
+    void hurry() {
+        peer.mailbox().assertCurrent();
+        hurryUntilNanos =
+                environment.scheduler().nanoTime() + timers.redial().max().toNanos();
+        if (mode == Mode.REDIAL && !redialTimer.equals(Cancellable.NONE) && hurriedRedialNanos - redialNanos < 0) {
+            redialAt(hurriedRedialNanos);
         }
     }
 
     /** Resets the backoff, and starts a dial that is waiting for it. */
     void skipBackoff() {
+        peer.mailbox().assertCurrent();
         backoff.reset();
         if (!redialTimer.equals(Cancellable.NONE)) {
             dial();
@@ -174,6 +212,7 @@ final class StreamDialer {
 
     /** Compares the stream with what it should be. If they differ, starts a renewal after the given delay. */
     void review(long delayNanos) {
+        peer.mailbox().assertCurrent();
         Dial dial = current;
         if (dial == null || dial.state != State.OPEN || policy.replacement(dial) == null) {
             return;
@@ -193,6 +232,7 @@ final class StreamDialer {
 
     /** See {@link Dialers#closeInvalid}. */
     void closeIfInvalid() {
+        peer.mailbox().assertCurrent();
         String reason = current == null ? null : policy.invalidReason(current);
         if (current != null && reason != null) {
             current.abort(new PeerUnreachableException(reason));
@@ -204,6 +244,7 @@ final class StreamDialer {
      * and will not renew the stream itself.
      */
     void reviewServed() {
+        peer.mailbox().assertCurrent();
         if (peer.dialect() != Dialect.ETCD
                 || !peer.writer(type).isAttached()
                 || dialed == null
@@ -224,6 +265,7 @@ final class StreamDialer {
     }
 
     void onOpened(Dial dial) {
+        peer.mailbox().assertCurrent();
         Dial replaced = dial.equals(current) ? null : current;
         isMisdirected = false;
         renewalBackoff.reset();
@@ -258,6 +300,7 @@ final class StreamDialer {
      * @param failure why the dial failed, or null if the stream had opened
      */
     void onEnded(Dial dial, State last, @Nullable RaftTransportException failure) {
+        peer.mailbox().assertCurrent();
         Dial old = current;
         if (old == null || mode == Mode.CLOSED) {
             return;
@@ -320,7 +363,8 @@ final class StreamDialer {
             review(0);
         } else {
             dial.abortSuccessor(new PeerUnreachableException("renewal canceled"));
-            redialAfter(isGraceful ? 0 : backoff.nextNanos());
+            long delay = isGraceful ? 0 : backoff.nextNanos();
+            redialAfter(delay, delay);
         }
     }
 
@@ -329,8 +373,8 @@ final class StreamDialer {
      * in the meantime.
      */
     private void onRejected(Dial dial, State last, RaftTransportException cause) {
-        if (environment.scheduler().nanoTime() - dial.startNanos
-                >= timers.dialTimeout().toNanos()) {
+        long duration = environment.scheduler().nanoTime() - dial.startNanos;
+        if (duration >= timers.dialTimeout().toNanos()) {
             timeoutMultiplier = Math.min(2 * timeoutMultiplier, MAX_TIMEOUT_MULTIPLIER);
         } else if (dial.streamFailure == null && !dial.isBlockedByProxy()) {
             timeoutMultiplier = 1;
@@ -348,7 +392,7 @@ final class StreamDialer {
         }
         // The stream's failure is more informative than that of the fallback, unless a member has stated a reason.
         RaftTransportException reported = isFromMember ? cause : Objects.requireNonNullElse(dial.streamFailure, cause);
-        onFailed(dial.spec.url(), last, reported);
+        onFailed(dial.spec.url(), last, reported, duration);
     }
 
     private static boolean isUnknownPath(RejectionResponse response) {
@@ -357,7 +401,7 @@ final class StreamDialer {
                         && !response.body().startsWith(RejectionReason.SENDER_NOT_FOUND.text()));
     }
 
-    private void onFailed(URI url, State last, RaftTransportException cause) {
+    private void onFailed(URI url, State last, RaftTransportException cause, long durationNanos) {
         RejectionResponse response = cause.getCause() instanceof RejectionResponse rejection ? rejection : null;
         isMisdirected = cause instanceof ClusterMismatchException
                 || (response != null
@@ -366,7 +410,13 @@ final class StreamDialer {
             peer.urls().missed(url);
         }
         peer.dialFailed(type, url, cause, last == State.ABORTED);
-        redialAfter(cause.isPermanent() ? permanentFailureDelayNanos(url) : backoff.nextNanos());
+        if (cause.isPermanent()) {
+            long delay = permanentFailureDelayNanos(url);
+            redialAfter(delay, delay);
+        } else {
+            long hurried = Backoff.jitter(timers.redial().hurried().toNanos(), environment.random());
+            redialAfter(backoff.nextNanos(), Math.max(hurried, MIN_PAUSE_PER_DIAL * durationNanos));
+        }
     }
 
     private long permanentFailureDelayNanos(URI url) {
@@ -378,14 +428,24 @@ final class StreamDialer {
         return delay + Backoff.jitter(delay, environment.random());
     }
 
-    private void redialAfter(long delayNanos) {
+    /** @param hurriedNanos the delay instead of a longer {@code delayNanos} if messages are being dropped */
+    private void redialAfter(long delayNanos, long hurriedNanos) {
         current = null;
         if (mode == Mode.REDIAL) {
-            redialTimer = environment.scheduler().schedule(() -> peer.mailbox().execute(this::dial), delayNanos);
+            long now = environment.scheduler().nanoTime();
+            hurriedRedialNanos = now + Math.min(delayNanos, hurriedNanos);
+            redialAt(now - hurryUntilNanos < 0 ? hurriedRedialNanos : now + delayNanos);
         } else if (mode == Mode.REQUESTED) {
             mode = Mode.ON_REQUEST;
             dial();
         }
+    }
+
+    private void redialAt(long nanos) {
+        long delay = Math.max(0, nanos - environment.scheduler().nanoTime());
+        redialNanos = nanos;
+        redialTimer.cancel();
+        redialTimer = environment.scheduler().schedule(() -> peer.mailbox().execute(this::dial), delay);
     }
 
     /** Returns whether the last dial reached a server other than the peer. Thread-safe. */
@@ -395,11 +455,13 @@ final class StreamDialer {
 
     /** Returns whether a stream is being opened or replaced. */
     boolean isInTransition() {
+        peer.mailbox().assertCurrent();
         return current != null && current.state != State.OPEN;
     }
 
     /** Aborts the current dial or stream, and cancels any pending dial request. */
     void abandon(Throwable cause) {
+        peer.mailbox().assertCurrent();
         if (mode == Mode.REQUESTED) {
             mode = Mode.ON_REQUEST;
             // The application expects an outcome for every request.
@@ -416,6 +478,7 @@ final class StreamDialer {
      * close.
      */
     CompletionStage<Void> finish() {
+        peer.mailbox().assertCurrent();
         mode = Mode.CLOSED;
         if (current != null) {
             current.abortSuccessor(new PeerUnreachableException("the transport is closing"));
@@ -426,6 +489,7 @@ final class StreamDialer {
     }
 
     void close(Throwable cause) {
+        peer.mailbox().assertCurrent();
         abandon(cause);
         mode = Mode.CLOSED;
         redialTimer.cancel();

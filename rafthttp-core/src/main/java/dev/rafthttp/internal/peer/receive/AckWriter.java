@@ -107,6 +107,7 @@ public final class AckWriter {
 
     /** Writes an acknowledgement if one falls due before the next tick. Called in the mailbox. */
     void tick(long nowNanos) {
+        mailbox.assertCurrent();
         long interval = receiver.delivered() - writtenDelivered >= flowingMessages ? flowingNanos : idleNanos;
         if (nowNanos - writtenNanos >= interval || receiver.hasDroppedGroups()) {
             timerDue = true;
@@ -128,6 +129,7 @@ public final class AckWriter {
     }
 
     private boolean step() {
+        mailbox.assertCurrent();
         if (!started) {
             return false;
         }

@@ -95,6 +95,7 @@ public final class BatchReceiver {
     }
 
     private void onBatch(Batch batch, Responder responder) {
+        mailbox.assertCurrent();
         // An earlier post may still be waiting for a response. The sender has abandoned that post, so complete it now.
         respond();
         long end = batch.offset() + batch.body().remaining();
@@ -120,11 +121,13 @@ public final class BatchReceiver {
     }
 
     private void setUnread(ByteBuffer bytes) {
+        mailbox.assertCurrent();
         memory.charge((long) bytes.capacity() - unread.capacity());
         unread = bytes;
     }
 
     private void readIfPaused() {
+        mailbox.assertCurrent();
         if (paused) {
             read();
             if (!paused) {
@@ -168,6 +171,7 @@ public final class BatchReceiver {
     }
 
     private void respond() {
+        mailbox.assertCurrent();
         Responder responder = removeWaiting();
         if (responder != null) {
             responder.respond(new Batch.Response(receiver.acknowledgement(), !paused));
@@ -182,6 +186,7 @@ public final class BatchReceiver {
     }
 
     private void closed(Throwable cause) {
+        mailbox.assertCurrent();
         if (closeCause != null) {
             return;
         }

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.peer.receive;
 
+import dev.rafthttp.internal.util.Invariants;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,9 +29,10 @@ final class DeliveryPermit {
         return true;
     }
 
-    void release() {
+    void release(StreamReceiver stream) {
         StreamReceiver next;
         synchronized (this) {
+            assert stream.equals(holder) : Invariants.violation("a stream releases a permit that it does not hold");
             next = waiter;
             waiter = null;
             holder = null;

@@ -194,6 +194,7 @@ public final class InboundLane {
 
     /** Replaces the current stream, or closes the new one if a later dial has superseded it. */
     private void accepted(StreamReceiver receiver, @Nullable RequestId dial, @Nullable StreamReceiver predecessor) {
+        mailbox.assertCurrent();
         if (dial != null && dial.precedes(lastDial)) {
             receiver.close(new PeerUnreachableException("stream superseded by a newer connection attempt"));
             return;
@@ -231,6 +232,7 @@ public final class InboundLane {
 
     /** Records that a stream is in use, and starts reading it as soon as the application allows reading. */
     void begun(StreamReceiver receiver) {
+        mailbox.assertCurrent();
         if (!receiver.equals(current) || receiver.isClosed()) {
             return;
         }
@@ -244,6 +246,7 @@ public final class InboundLane {
     }
 
     void ended(StreamReceiver receiver, Throwable cause, boolean isGraceful) {
+        mailbox.assertCurrent();
         if (receiver.equals(current)) {
             current = null;
             StreamEnd abrupt = receiver.recipient().isAttached() ? StreamEnd.LOST : StreamEnd.CANCELED;
@@ -275,6 +278,7 @@ public final class InboundLane {
     }
 
     public void closeStream(Throwable cause) {
+        mailbox.assertCurrent();
         closeStandby(cause);
         StreamReceiver receiver = current;
         if (receiver != null) {
@@ -284,6 +288,7 @@ public final class InboundLane {
 
     /** Closes the current stream and any that are accepted later. */
     public void close(Throwable cause) {
+        mailbox.assertCurrent();
         closeCause = cause;
         closeStream(cause);
         StreamReceiver holder = permit.holder();
@@ -293,6 +298,7 @@ public final class InboundLane {
     }
 
     public void tick(long nowNanos, boolean mayTimeOut) {
+        mailbox.assertCurrent();
         StreamReceiver receiver = open();
         if (receiver != null) {
             receiver.tick(nowNanos, mayTimeOut);

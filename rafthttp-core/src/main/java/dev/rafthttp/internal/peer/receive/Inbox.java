@@ -158,9 +158,11 @@ public final class Inbox {
         } finally {
             Interrupts.clear();
         }
-        return Stages.isDone(accepted)
-                ? RaftCallback.ACCEPTED
-                : accepted.exceptionallyCompose(failure -> failed(recipient, lane, type, Failures.cause(failure)));
+        if (Stages.isDone(accepted)) {
+            return RaftCallback.ACCEPTED;
+        }
+        environment.memory().ledger().awaits(accepted);
+        return accepted.exceptionallyCompose(failure -> failed(recipient, lane, type, Failures.cause(failure)));
     }
 
     /**

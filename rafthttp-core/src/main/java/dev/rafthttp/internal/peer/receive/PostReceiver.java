@@ -96,6 +96,7 @@ public final class PostReceiver {
         try {
             CompletionStage<Void> accepted =
                     Inbox.requireStage(environment.hooks().processPost(envelope, node));
+            environment.memory().ledger().awaits(accepted);
             return Stages.isDone(accepted)
                     ? RaftCallback.ACCEPTED
                     : accepted.whenComplete((done, failure) -> {

@@ -21,6 +21,7 @@ import dev.rafthttp.internal.peer.common.PeerEvents;
 import dev.rafthttp.internal.stats.MessageCounter;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.Invariants;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Stages;
@@ -154,7 +155,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         this.stream = stream;
         this.clock = environment.scheduler();
         this.timeoutNanos = timeoutNanos;
-        this.memory = environment.memory().streams(lane.type()).open(stream::resume);
+        this.memory = environment.memory().reserveForStream(lane.type(), stream::resume);
         this.retainsMessages = !environment.hooks().chargesPendingMessages();
         this.received = new MessageCounter(lane.type().lane(), events::received);
         this.lastInputNanos = clock.nanoTime();
@@ -216,20 +217,20 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     public boolean receive(ByteBuffer in) {
         // A paused stream is always resumed on the executor.
         isOnExecutor = state != State.AWAITING_INPUT;
-        state = State.DECODING;
+        enter(State.DECODING);
         begin();
         failIfClosed();
         // A standby stream needs no permit, so backpressure on its predecessor does not delay its acknowledgements.
         mayDeliver = !isOnStandby();
         if (mayDeliver && (!readable || !lane.permit().tryAcquire(this))) {
-            state = State.AWAITING_PERMIT;
+            enter(State.AWAITING_PERMIT);
             return false;
         }
         decode(in);
         switch (state) {
             case DECODING -> {
                 lastInputNanos = clock.nanoTime();
-                state = State.AWAITING_INPUT;
+                enter(State.AWAITING_INPUT);
                 return true;
             }
             case AWAITING_RAFT -> awaitRaft();
@@ -237,6 +238,13 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
             default -> {}
         }
         return false;
+    }
+
+    /** Every call of {@link #receive} enters DECODING, and leaves it for the reason why it returns. */
+    private void enter(State next) {
+        assert (state == State.DECODING) != (next == State.DECODING) || isClosed()
+                : Invariants.violation("the " + type().label() + " receiver goes from " + state + " to " + next);
+        state = next;
     }
 
     private void decode(ByteBuffer in) {
@@ -251,7 +259,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         } finally {
             received.enter();
             if (mayDeliver && state != State.AWAITING_RAFT) {
-                lane.permit().release();
+                lane.permit().release(this);
             }
         }
         inputBytes.setRelease(decoder.offset());
@@ -276,7 +284,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
                 close(Failures.cause(failure));
             }
             memory.release();
-            lane.permit().release();
+            lane.permit().release(this);
             resume();
         });
     }
@@ -292,6 +300,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         if (!mayDeliver) {
             throw new CorruptFrameException(decoder.offset(), "message on a standby stream");
         }
+        assert equals(lane.permit().holder()) : Invariants.violation("a stream delivers without the lane's permit");
         memory.beginDelivery();
         CompletionStage<Void> stage = inbox.take(recipient, type().lane(), envelope);
         if (stage == null) {
@@ -300,7 +309,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
             received.add(envelope.message().getType(), encodedBytes);
             if (!Stages.isDone(stage)) {
                 unaccepted = stage;
-                state = State.AWAITING_RAFT;
+                enter(State.AWAITING_RAFT);
                 return false;
             }
             increment(delivered);
@@ -321,7 +330,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         if (memory.tryReserve(totalBytes)) {
             return true;
         }
-        state = State.AWAITING_MEMORY;
+        enter(State.AWAITING_MEMORY);
         return false;
     }
 
@@ -331,7 +340,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     }
 
     private boolean yieldThread() {
-        state = State.YIELDED;
+        enter(State.YIELDED);
         return false;
     }
 
@@ -347,6 +356,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
      *     failure
      */
     void tick(long nowNanos, boolean mayClose) {
+        mailbox.assertCurrent();
         AckWriter writer = acks;
         if (writer != null) {
             writer.tick(nowNanos);

@@ -221,6 +221,7 @@ public final class OutboundStream {
 
     /** Marks the stream as attached and starts its timeouts. */
     void opened() {
+        mailbox.assertCurrent();
         state = State.OPEN;
         listener = lane;
         lastProgressNanos = clock.nanoTime();
@@ -230,6 +231,7 @@ public final class OutboundStream {
 
     /** See {@link StreamWriter#standBy}. */
     void standBy(LongConsumer roundTrips) {
+        mailbox.assertCurrent();
         opened();
         listener = new Standby(roundTrips);
         heartbeatDue = true;
@@ -272,6 +274,7 @@ public final class OutboundStream {
     }
 
     void endStandby(Throwable cause) {
+        mailbox.assertCurrent();
         if (!hasEnded()) {
             state = State.ENDED;
             frames.discard();
@@ -306,6 +309,7 @@ public final class OutboundStream {
 
     /** Encodes the next queued messages, and a link heartbeat if one is due. */
     void fill(MessageQueue queue) {
+        mailbox.assertCurrent();
         try {
             dequeue(queue);
             if (groups != null) {
@@ -425,6 +429,7 @@ public final class OutboundStream {
 
     /** Starts writing the current piece, unless that write was started on standby and is still in flight. */
     void writePiece() {
+        mailbox.assertCurrent();
         if (isWriting) {
             return;
         }
@@ -457,6 +462,7 @@ public final class OutboundStream {
     }
 
     private void written() {
+        mailbox.assertCurrent();
         if (!isAttached()) {
             return;
         }
@@ -514,6 +520,7 @@ public final class OutboundStream {
     }
 
     private void processAcknowledgement() {
+        mailbox.assertCurrent();
         lastProgressNanos = clock.nanoTime();
         long roundTrip;
         try {
@@ -563,6 +570,7 @@ public final class OutboundStream {
      * send link heartbeats, in order to measure the round-trip time.
      */
     void tick(long now, boolean mayTimeOut, boolean isPeerSending) {
+        mailbox.assertCurrent();
         // WIRE: etcd's dialect has no acknowledgements. The only sign of a dead reader is a write that does not
         // complete.
         long silence = acknowledged || hasPiece() ? now - lastProgressNanos : 0;
@@ -593,6 +601,7 @@ public final class OutboundStream {
     }
 
     void finishNow() {
+        mailbox.assertCurrent();
         if (state == State.OPEN) {
             state = State.FINISHING;
             listener.changed();
@@ -608,6 +617,7 @@ public final class OutboundStream {
      * does not need to wait for a response.
      */
     boolean endBody() {
+        mailbox.assertCurrent();
         if (state == State.FINISHING && acknowledged) {
             sink.end();
         }
@@ -634,6 +644,7 @@ public final class OutboundStream {
      * @param emit completes the lane's state change, and emits the pending events
      */
     void end(Throwable cause, Runnable emit) {
+        mailbox.assertCurrent();
         boolean isFinished = state == State.BODY_ENDED && cause instanceof GracefulClose;
         state = State.ENDED;
         piece = null;
@@ -657,6 +668,7 @@ public final class OutboundStream {
     }
 
     void closeSink(Throwable cause) {
+        mailbox.assertCurrent();
         try {
             sink.close(cause);
         } catch (RuntimeException | Error e) {

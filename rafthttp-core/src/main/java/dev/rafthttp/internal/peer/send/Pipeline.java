@@ -17,14 +17,13 @@ import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Flusher;
+import dev.rafthttp.internal.util.Invariants;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.SelectorThread;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.raftpb.MessageType;
 import java.net.URI;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -32,10 +31,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends each message in its own post, like etcd's {@code pipeline}. Used for MsgSnap, and for other messages while no
- * stream is attached. Posts may be reordered, unless they pass through {@link OrderedPosts}. If the peer is
- * unavailable, the queued messages are dropped, just as when a stream is lost. Urgent messages are sent first, and one
- * of the concurrent posts is reserved for them.
+ * Sends each message in its own post, like etcd's {@code pipeline}. Used for MsgSnap, and in etcd's dialect also for
+ * other messages while no stream is attached. Posts may be reordered. If the peer is unavailable, the queued messages
+ * are dropped, just as when a stream is lost. Urgent messages are sent first, and one of the concurrent posts is
+ * reserved for them.
  *
  * <p>Thread-safe. The mailbox owns the state.
  */
@@ -53,7 +52,6 @@ public final class Pipeline {
     private final PeerEvents events;
     private final Mailbox mailbox;
     private final Flusher flusher;
-    private final Runnable onDelivered;
 
     /** Atomic because status queries read it outside the mailbox. */
     private final AtomicInteger inFlight = new AtomicInteger();
@@ -61,22 +59,10 @@ public final class Pipeline {
     /** The incarnation to which the queued messages were sent, or null if it is unknown. Written in the mailbox. */
     private volatile @Nullable Incarnation addressee;
 
-    private Runnable onAddresseeLost = () -> {};
     private int bulkInFlight;
 
-    /** Aborts the latest post of a MsgApp; null once that post has ended. */
-    private @Nullable CompletableFuture<Throwable> appendAborted;
-
-    /** @param onDelivered run in the mailbox whenever the peer's node has accepted a post */
     public Pipeline(
-            TransportConfig config,
-            Clock clock,
-            Mailbox mailbox,
-            Poster poster,
-            UrlPicker urls,
-            PeerEvents events,
-            Runnable onDelivered) {
-        this.onDelivered = onDelivered;
+            TransportConfig config, Clock clock, Mailbox mailbox, Poster poster, UrlPicker urls, PeerEvents events) {
         this.queue = new MessageQueue(
                 config.memory(),
                 config.capacities().pipelineQueue(),
@@ -103,27 +89,6 @@ public final class Pipeline {
         return true;
     }
 
-    /** Queues a message, and returns a stage that completes when its post has ended or it was dropped. */
-    CompletionStage<Void> submit(QueuedMessage message) {
-        CompletionStage<Void> ended = queue.submit(message.withEncodedCopy());
-        flusher.signal();
-        return ended;
-    }
-
-    /** Aborts the latest post of a MsgApp. Returns false if it is not in flight. Call in the mailbox. */
-    boolean abortAppend(Throwable cause) {
-        if (appendAborted == null) {
-            return false;
-        }
-        appendAborted.complete(cause);
-        return true;
-    }
-
-    /** Sets the action to run when the known incarnation has stopped or was replaced. Call in the mailbox. */
-    void onAddresseeLost(Runnable action) {
-        onAddresseeLost = action;
-    }
-
     public @Nullable Incarnation addressee() {
         return addressee;
     }
@@ -139,7 +104,6 @@ public final class Pipeline {
             addressee = next;
             if (previous != null && !previous.equals(next)) {
                 queue.clear(DropReason.STREAM_LOST);
-                onAddresseeLost.run();
             }
         });
     }
@@ -158,6 +122,7 @@ public final class Pipeline {
     }
 
     private boolean step() {
+        mailbox.assertCurrent();
         if (SelectorThread.isCurrent() && queue.bytes() > SELECTOR_BYTES && inFlight.get() < maxInFlight) {
             mailbox.endTurn();
             flusher.signal();
@@ -179,10 +144,9 @@ public final class Pipeline {
     }
 
     private void start(Post post) {
+        mailbox.assertCurrent();
         bulkInFlight += post.isBulk ? 1 : 0;
-        if (post.message.getType() == MessageType.MsgApp) {
-            appendAborted = post.aborted;
-        }
+
         try {
             poster.post(post.url, post.message, post);
         } catch (RuntimeException | Error e) {
@@ -236,10 +200,7 @@ public final class Pipeline {
 
         @Override
         public void delivered() {
-            end(() -> {
-                pending.add(new InternalEvent.Posted(envelope));
-                onDelivered.run();
-            });
+            end(() -> pending.add(new InternalEvent.Posted(envelope)));
         }
 
         @Override
@@ -264,28 +225,25 @@ public final class Pipeline {
         }
 
         private void dropQueued() {
+            mailbox.assertCurrent();
             queue.discard(queued -> pending.dropped(Lane.PIPELINE, queued, DropReason.STREAM_LOST))
                     .run();
         }
 
-        @SuppressWarnings("ReferenceEquality")
         private void end(Runnable outcome) {
             mailbox.execute(() -> {
                 if (!ended) {
                     ended = true;
-                    if (aborted == appendAborted) {
-                        appendAborted = null;
-                    }
+
                     dequeued.release();
                     bulkInFlight -= isBulk ? 1 : 0;
+                    assert bulkInFlight >= 0 && bulkInFlight < inFlight.get()
+                            : Invariants.violation(bulkInFlight + " bulk posts remain in " + Pipeline.this);
                     try {
                         outcome.run();
                     } finally {
-                        // OrderedPosts may just have posted an event that drops its lane's queue, which must run first.
-                        mailbox.execute(() -> {
-                            flusher.signal();
-                            pending.emit(inFlight::decrementAndGet);
-                        });
+                        flusher.signal();
+                        pending.emit(inFlight::decrementAndGet);
                     }
                 }
             });

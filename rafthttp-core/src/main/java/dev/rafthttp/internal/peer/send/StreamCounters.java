@@ -4,6 +4,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.common.Acknowledgement;
 import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.internal.util.Invariants;
 import dev.rafthttp.internal.util.LogText;
 
 /** Counts the sent, written and acknowledged messages of one stream. Owned by the lane's mailbox. */
@@ -52,6 +53,7 @@ final class StreamCounters {
     /** Counts messages that were fully written to the socket. */
     void written(int messages) {
         written += messages;
+        assert written == sent : Invariants.violation(written + " of " + sent + " encoded messages were written");
     }
 
     /** Records that a link heartbeat was encoded. In the stream, it follows all messages counted so far. */
@@ -105,6 +107,8 @@ final class StreamCounters {
      * counted as in flight until the stream has been idle for a full link heartbeat interval.
      */
     long inFlight() {
-        return sent - (acknowledged ? Math.max(delivered + rejected, sentAtSilence) : written);
+        long ended = acknowledged ? Math.max(delivered + rejected, sentAtSilence) : written;
+        assert ended <= sent : Invariants.violation(ended + " of " + sent + " sent messages have ended");
+        return sent - ended;
     }
 }

@@ -1,7 +1,9 @@
 package dev.rafthttp.internal.peer.send;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.StreamType;
@@ -22,20 +24,27 @@ import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Flusher;
+import dev.rafthttp.internal.util.Invariants;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.SelectorThread;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Dequeues the messages of one lane, encodes them and writes them to the attached stream. Corresponds to
- * etcd's {@code streamWriter}.
+ * Dequeues the messages of one lane, encodes them and writes them to the attached stream. Corresponds to etcd's {@code
+ * streamWriter}.
+ *
+ * <p>The lane is a state machine. {@link State} says what happens to a message, and {@link Transition} lists every
+ * change of state, and whether it discards the queue. To trace a lane, set this class's logger to DEBUG.
  *
  * <p>Thread-safe: callers only enqueue a message or post an event, and the mailbox owns the state.
  *
@@ -51,6 +60,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StreamWriter {
 
+    private static final Logger LOG = LoggerFactory.getLogger(StreamWriter.class);
+
     /**
      * Maximum number of consecutive writes before the thread moves on to other lanes or returns to the sender. Each
      * write is at most 128 KiB.
@@ -60,22 +71,73 @@ public final class StreamWriter {
     /** If the queue exceeds this size, a selector thread hands the encoding off to another thread. */
     private static final int SELECTOR_BYTES = 256 << 10;
 
-    /** Determines how the lane handles messages. */
-    private enum Phase {
-        /** Messages are queued until the pending dial succeeds or fails. */
-        CONNECTING,
+    private enum State {
+        /** A stream is being dialed. Messages wait in the queue. */
+        CONNECTING(null),
         /** Messages are written to the stream. */
-        ATTACHED,
-        /**
-         * Messages are dropped, unless the lane has {@link OrderedPosts}. If the peer dials the streams, the lane is in
-         * this phase whenever no stream is attached. After a graceful close, however, the lane enters this phase only
-         * if the peer does not redial within one dial timeout.
-         */
-        DETACHED
+        ATTACHED(null),
+        /** The stream is closing gracefully. Messages wait for the next one. */
+        FINISHING(null),
+        /** No stream is expected soon. Messages are dropped. */
+        DETACHED(DropReason.UNREACHABLE),
+        /** The peer was removed, or the transport was closed. Messages are dropped. */
+        CLOSED(DropReason.CLOSED);
+
+        /** Why new messages are dropped, or null if they are queued. */
+        final @Nullable DropReason rejection;
+
+        State(@Nullable DropReason rejection) {
+            this.rejection = rejection;
+        }
+    }
+
+    /**
+     * The queue is discarded whenever its messages could otherwise reach a Raft node that has restarted since they were
+     * sent, or could wait without limit.
+     */
+    private enum Transition {
+        STREAM_OPENED(from(State.CONNECTING, State.DETACHED), State.ATTACHED, Queued.KEEP),
+        /** The new stream is read by another incarnation than the one before it. */
+        PEER_RESTARTED(from(State.CONNECTING, State.ATTACHED, State.FINISHING), State.CONNECTING, Queued.DISCARD),
+        FINISH_REQUESTED(from(State.ATTACHED), State.FINISHING, Queued.KEEP),
+        /** The stream has ended gracefully, or a newer one replaces it. */
+        STREAM_RENEWED(from(State.ATTACHED, State.FINISHING), State.CONNECTING, Queued.KEEP),
+        /** The stream has failed, and this member dials another. */
+        STREAM_LOST(from(State.ATTACHED, State.FINISHING), State.CONNECTING, Queued.DISCARD),
+        /** The stream has failed in etcd's dialect, where only the peer can dial another. */
+        PULL_STREAM_LOST(from(State.ATTACHED, State.FINISHING), State.DETACHED, Queued.DISCARD),
+        /** In etcd's dialect, this includes a peer that does not redial within one dial timeout. */
+        DIAL_FAILED(from(State.CONNECTING), State.DETACHED, Queued.DISCARD),
+        /** The peer has started, and is dialed at once. The responses to its first messages wait for that dial. */
+        PEER_STARTED(from(State.DETACHED), State.CONNECTING, Queued.KEEP),
+        CLOSED(from(State.CONNECTING, State.ATTACHED, State.FINISHING, State.DETACHED), State.CLOSED, Queued.DISCARD);
+
+        @SuppressWarnings("ImmutableEnumChecker")
+        final Set<State> from;
+
+        final State to;
+        final Queued queued;
+
+        Transition(Set<State> from, State to, Queued queued) {
+            this.from = from;
+            this.to = to;
+            this.queued = queued;
+        }
+
+        private static Set<State> from(State... states) {
+            return Set.of(states);
+        }
+    }
+
+    /** What a transition does with the queued messages. */
+    private enum Queued {
+        KEEP,
+        DISCARD
     }
 
     private final StreamType type;
     private final Lane lane;
+    private final Dialect dialect;
     private final MessageQueue queue;
     private final TransportConfig config;
     private final Clock clock;
@@ -84,22 +146,24 @@ public final class StreamWriter {
     private final PendingEvents pending;
     private final Mailbox mailbox;
     private final Flusher flusher;
-    private final @Nullable OrderedPosts posts;
 
     /** Whether a selector thread will flush the lane after its reads. */
     private final AtomicBoolean isFlushDeferred = new AtomicBoolean();
 
     private final Runnable deferredFlush = this::flushDeferred;
 
+    private volatile Runnable onStreamNeeded = () -> {};
+
     // Written in the mailbox, and read by senders and status queries.
-    private volatile Phase phase;
+    private volatile State state;
     private volatile long lastWriteNanos;
     private volatile long inFlight;
     private volatile long lastAckNanos;
     private volatile long idleAllowanceNanos;
 
-    private Phase unattached;
+    /** Not null exactly while the lane is ATTACHED or FINISHING. */
     private @Nullable OutboundStream current;
+
     private @Nullable OutboundStream standby;
 
     /** The incarnation to which the queued messages were sent, or null if it is unknown. */
@@ -108,49 +172,260 @@ public final class StreamWriter {
     /** The reason why the lane was closed, or null while it is open. */
     private @Nullable Throwable closeCause;
 
-    private long attachedNanos;
     private long endedNanos;
     private int consecutiveWrites;
 
-    /**
-     * @param dials whether this member, rather than the peer, dials the lane's streams
-     * @param posts sends the messages that are queued while the lane is detached, or null to drop them
-     */
+    /** @param dialect determines who dials the lane's streams: this member in the push dialect, or else the peer */
     public StreamWriter(
-            StreamType type,
-            boolean dials,
-            PeerEnvironment environment,
-            Mailbox mailbox,
-            PeerEvents events,
-            @Nullable OrderedPosts posts) {
+            StreamType type, Dialect dialect, PeerEnvironment environment, Mailbox mailbox, PeerEvents events) {
         this.type = type;
-        this.posts = posts;
         this.lane = type.lane();
+        this.dialect = dialect;
         this.config = environment.config();
         this.clock = environment.scheduler();
         this.writes = environment.writeScheduler();
         this.events = events;
         this.pending = new PendingEvents(events);
         this.queue = new MessageQueue(
-                environment.memory(),
-                config.capacities().queueMessages(),
-                clock::nanoTime,
-                (envelope, reason) -> events.dropped(lane, envelope, reason));
+                environment.memory(), config.capacities().queueMessages(), clock::nanoTime, this::dropped);
         this.mailbox = mailbox;
         this.flusher = new Flusher(mailbox, this::step);
-        this.unattached = dials ? Phase.CONNECTING : Phase.DETACHED;
-        this.phase = unattached;
+        this.state = dialect == Dialect.PUSH ? State.CONNECTING : State.DETACHED;
         this.lastWriteNanos = clock.nanoTime() - WriteScheduler.BUSY_WITHIN_NANOS;
+        queue.reject(state.rejection);
     }
 
-    /** Returns whether a stream is attached or expected. */
-    public boolean isUsable() {
-        return phase != Phase.DETACHED;
+    // The state machine.
+
+    /** Changes the state, and then emits the pending events. Nothing else changes the state or discards the queue. */
+    private void apply(Transition transition) {
+        mailbox.assertCurrent();
+        assert transition.from.contains(state) : Invariants.violation(transition + " is illegal in " + this);
+        assert (current != null) == (transition.to == State.ATTACHED || transition.to == State.FINISHING)
+                : Invariants.violation(transition + " with the stream " + current + " in " + this);
+        LOG.debug(
+                "{} lane to peer {}: {} -> {} ({}, {} queued)",
+                lane.label(),
+                events.peer(),
+                state,
+                transition.to,
+                transition,
+                queue.messages());
+        queue.reject(transition.to.rejection);
+        state = transition.to;
+        Runnable resumeSources = () -> {};
+        if (transition.queued == Queued.DISCARD) {
+            addressee = null;
+            DropReason reason = state == State.CLOSED ? DropReason.CLOSED : DropReason.STREAM_LOST;
+            resumeSources = queue.discard(envelope -> pending.dropped(lane, envelope, reason));
+        }
+        pending.emit(() -> inFlight = current == null ? 0 : current.inFlight());
+        // Resume the sources last, because a listener may close them in response to the events.
+        resumeSources.run();
     }
 
-    public boolean isAttached() {
-        return phase == Phase.ATTACHED;
+    /** Attaches a new stream, closing the current one first. */
+    public void attach(OutboundStream stream) {
+        mailbox.execute(() -> onStreamOpened(stream));
     }
+
+    private void onStreamOpened(OutboundStream stream) {
+        mailbox.assertCurrent();
+        if (stream.hasEnded()) {
+            return;
+        }
+        standby = null;
+        if (closeCause != null) {
+            stream.closeSink(closeCause);
+            pending.emit();
+            return;
+        }
+        Incarnation reader = stream.reader();
+        // WIRE: etcd states no incarnation. It never renews a stream, so if it replaces one, it may have restarted.
+        boolean hasRestarted = addressee == null ? current != null : !addressee.equals(reader);
+        if (current != null) {
+            var replaced = new PeerUnreachableException("replaced by a newer stream");
+            endStream(replaced, hasRestarted ? Transition.PEER_RESTARTED : Transition.STREAM_RENEWED);
+        } else if (hasRestarted) {
+            apply(Transition.PEER_RESTARTED);
+        }
+        addressee = reader;
+        current = stream;
+        lastAckNanos = clock.nanoTime();
+        idleAllowanceNanos = stream.idleAllowanceNanos();
+        consecutiveWrites = 0;
+        stream.opened();
+        pending.add(new PeerEvent.StreamOpened(type, Direction.OUTBOUND));
+        apply(Transition.STREAM_OPENED);
+        flusher.resume();
+    }
+
+    /** Sends link heartbeats on a stream until it is attached or closed, and reports their round-trip times. */
+    public void standBy(OutboundStream stream, LongConsumer roundTrips) {
+        mailbox.execute(() -> {
+            standby = stream;
+            stream.standBy(roundTrips);
+        });
+    }
+
+    /** {@linkplain OutboundStream#finish Finishes} the attached stream, if any. */
+    public void finish() {
+        mailbox.execute(() -> {
+            if (current != null) {
+                current.finishNow();
+            }
+        });
+    }
+
+    /** Closes the attached stream, if any. */
+    public void detach(Throwable cause) {
+        mailbox.execute(() -> onStreamEnded(cause));
+    }
+
+    private void onStreamEnded(Throwable cause) {
+        mailbox.assertCurrent();
+        if (current != null) {
+            endStream(cause, cause instanceof GracefulClose ? Transition.STREAM_RENEWED : loss());
+            flusher.resume();
+        }
+    }
+
+    private Transition loss() {
+        return dialect == Dialect.PUSH ? Transition.STREAM_LOST : Transition.PULL_STREAM_LOST;
+    }
+
+    private void endStream(Throwable cause, Transition transition) {
+        OutboundStream stream = Objects.requireNonNull(current);
+        current = null;
+        endedNanos = clock.nanoTime();
+        if (standby != null && !(cause instanceof GracefulClose)) {
+            // The peer may still be reading the failed stream, and would then reject messages on its successor.
+            standby.endStandby(cause);
+        }
+        stream.end(cause, () -> apply(transition));
+    }
+
+    /** Detaches the lane if it is waiting for a stream. Then emits the event, if there is one. */
+    public void dialFailed(PeerEvent.@Nullable DialFailed event) {
+        mailbox.execute(() -> {
+            if (event != null) {
+                pending.add(event);
+            }
+            if (state == State.CONNECTING) {
+                apply(Transition.DIAL_FAILED);
+            } else {
+                pending.emit();
+            }
+        });
+    }
+
+    /** Lets messages wait again if the lane is detached. The caller must dial, and report if that fails. */
+    public void peerStarted() {
+        mailbox.execute(() -> {
+            if (state == State.DETACHED) {
+                apply(Transition.PEER_STARTED);
+            }
+        });
+    }
+
+    /** Closes the lane and its stream. Drops the queued messages and any that are offered later. Idempotent. */
+    public void close(Throwable cause) {
+        mailbox.execute(() -> {
+            if (state == State.CLOSED) {
+                return;
+            }
+            closeCause = cause;
+            if (current != null) {
+                endStream(cause, Transition.CLOSED);
+            } else {
+                apply(Transition.CLOSED);
+            }
+            queue.close(null);
+            assert queue.isSettled() : Invariants.violation("messages are still charged to " + this);
+        });
+    }
+
+    /**
+     * Writes a link heartbeat if one is due, and applies the timeouts.
+     *
+     * @param nowNanos the time of this call. Acknowledgements that arrived before this time are processed first, even
+     *     if the mailbox is busy
+     * @param mayTimeOut false if this process has just resumed from a pause, in which case silence does not indicate a
+     *     failure
+     * @param isPeerSending whether the peer's inbound streams are delivering data
+     */
+    public void tick(long nowNanos, boolean mayTimeOut, boolean isPeerSending) {
+        mailbox.execute(() -> {
+            if (standby != null && standby.hasEnded()) {
+                standby = null;
+            } else if (standby != null) {
+                standby.tick(nowNanos, mayTimeOut, isPeerSending);
+            }
+            if (current != null) {
+                current.tick(nowNanos, mayTimeOut, isPeerSending);
+            } else if (mayTimeOut && isPeersDialOverdue(nowNanos)) {
+                apply(Transition.DIAL_FAILED);
+            }
+        });
+    }
+
+    private boolean isPeersDialOverdue(long nowNanos) {
+        return dialect == Dialect.ETCD
+                && state == State.CONNECTING
+                && nowNanos - endedNanos >= config.timers().dialTimeout().toNanos();
+    }
+
+    public OutboundStream newStream(
+            StreamSink sink, FrameEncoder encoder, boolean acknowledged, Extensions extensions, StreamLimits limits) {
+        return new OutboundStream(
+                new Events(),
+                mailbox,
+                type,
+                events,
+                pending,
+                config,
+                clock,
+                sink,
+                encoder,
+                acknowledged,
+                extensions,
+                limits);
+    }
+
+    /** Handles the attached stream's events in the mailbox. */
+    private final class Events implements OutboundStream.Listener {
+
+        @Override
+        public void written(long nowNanos) {
+            mailbox.assertCurrent();
+            lastWriteNanos = nowNanos;
+            writes.wrote(nowNanos);
+            queue.recordProgress();
+            inFlight = Objects.requireNonNull(current).inFlight();
+            flusher.resume();
+        }
+
+        @Override
+        public void changed() {
+            mailbox.assertCurrent();
+            lastAckNanos = Objects.requireNonNull(current).lastProgressNanos();
+            inFlight = Objects.requireNonNull(current).inFlight();
+            flusher.signal();
+        }
+
+        @Override
+        public void ended(Throwable cause) {
+            onStreamEnded(cause);
+        }
+
+        @Override
+        public void droppedByPeer(List<Long> groups) {
+            queue.markStalled(events.peer(), groups, lane);
+            groups.forEach(group -> events.emit(new InternalEvent.DroppedByPeer(group)));
+        }
+    }
+
+    // Queueing and writing.
 
     /**
      * Queues a message until the next {@link #flush}. Returns false if the message was dropped, in which case the drop
@@ -170,6 +445,18 @@ public final class StreamWriter {
         CompletionStage<Void> backpressure = queue.put(message);
         flush();
         return backpressure;
+    }
+
+    private void dropped(Envelope envelope, DropReason reason) {
+        events.dropped(lane, envelope, reason);
+        if (reason == DropReason.UNREACHABLE) {
+            onStreamNeeded.run();
+        }
+    }
+
+    /** Sets the action to run whenever the detached lane drops a message. It runs in the sender and must not block. */
+    public void onStreamNeeded(Runnable action) {
+        onStreamNeeded = action;
     }
 
     /** Starts writing the queued messages, possibly on this thread. Never blocks. */
@@ -201,62 +488,31 @@ public final class StreamWriter {
 
     /** Writes the next piece. Returns true if a write is now in flight. */
     private boolean step() {
-        OutboundStream stream = current;
-        if (stream != null) {
-            try {
-                if (writeNext(stream)) {
-                    return true;
-                }
-            } catch (Throwable e) {
-                // The encoder state and the number of bytes written are unknown, so the stream has to be replaced.
-                pending.add(new PeerEvent.StreamFailed(type, Direction.OUTBOUND, e));
-                if (current != null) {
-                    end(stream, e, unattached, true);
-                } else {
-                    pending.emit();
-                }
+        mailbox.assertCurrent();
+        try {
+            if (current != null && writeNext(current)) {
+                return true;
+            }
+        } catch (Throwable e) {
+            // The encoder state and the number of bytes written are unknown, so the stream has to be replaced.
+            pending.add(new PeerEvent.StreamFailed(type, Direction.OUTBOUND, e));
+            if (current != null) {
+                endStream(e, loss());
+            } else {
+                pending.emit();
             }
         }
         consecutiveWrites = 0;
-        if (phase == Phase.DETACHED && posts != null) {
-            posts.postNext(queue, new PostEvents());
-        } else if (phase == Phase.DETACHED) {
-            dropQueued();
-        }
         return false;
     }
 
     private boolean writeNext(OutboundStream stream) {
-        if (!stream.hasPiece()) {
-            if (stream.isFinishing()) {
-                // Further messages wait for the next stream, as they do during a dial.
-                phase = Phase.CONNECTING;
-                if (stream.endBody()) {
-                    end(stream, new GracefulClose(), Phase.CONNECTING, false);
-                }
-                return false;
-            }
-            if (SelectorThread.isCurrent() && queue.bytes() > SELECTOR_BYTES) {
-                mailbox.endTurn();
-                flusher.signal();
-                return false;
-            }
-            // Count the messages as in flight before dequeuing them, so that a concurrent status query cannot miss
-            // them.
-            inFlight = stream.inFlight() + queue.messages();
-            try {
-                stream.fill(queue);
-            } finally {
-                inFlight = stream.inFlight();
-            }
-            pending.emit();
-            if (!stream.hasPiece()) {
-                if (queue.messages() > 0 && queue.hasReadyMessage()) {
-                    // All dequeued messages were dropped, so continue with the next ones.
-                    flusher.signal();
-                }
-                return false;
-            }
+        if (!stream.hasPiece() && stream.isFinishing()) {
+            endBody(stream);
+            return false;
+        }
+        if (!stream.hasPiece() && !encodeNext(stream)) {
+            return false;
         }
         if (++consecutiveWrites % WRITES_PER_TURN == 0) {
             mailbox.endTurn();
@@ -265,269 +521,46 @@ public final class StreamWriter {
         return true;
     }
 
-    private void dropQueued() {
-        Runnable resumeSources = discardQueued();
-        pending.emit();
-        resumeSources.run();
-    }
-
-    /** Empties the queue, and leaves the drops pending. Returns the action that resumes the messages' sources. */
-    private Runnable discardQueued() {
-        addressee = null;
-        DropReason reason = closeCause == null ? DropReason.STREAM_LOST : DropReason.CLOSED;
-        return queue.discard(envelope -> pending.dropped(lane, envelope, reason));
-    }
-
-    public OutboundStream newStream(
-            StreamSink sink, FrameEncoder encoder, boolean acknowledged, Extensions extensions, StreamLimits limits) {
-        return new OutboundStream(
-                new Events(),
-                mailbox,
-                type,
-                events,
-                pending,
-                config,
-                clock,
-                sink,
-                encoder,
-                acknowledged,
-                extensions,
-                limits);
-    }
-
-    /** Attaches a new stream, closing the current one first. */
-    public void attach(OutboundStream stream) {
-        mailbox.execute(() -> adopt(stream));
-    }
-
-    /** Sends link heartbeats on a stream until it is attached or closed, and reports their round-trip times. */
-    public void standBy(OutboundStream stream, LongConsumer roundTrips) {
-        mailbox.execute(() -> {
-            standby = stream;
-            stream.standBy(roundTrips);
-        });
-    }
-
-    private void adopt(OutboundStream stream) {
-        if (stream.hasEnded()) {
-            return;
+    private void endBody(OutboundStream stream) {
+        if (state == State.ATTACHED) {
+            apply(Transition.FINISH_REQUESTED);
         }
-        standby = null;
-        if (closeCause != null) {
-            stream.closeSink(closeCause);
-            pending.emit();
-            return;
+        if (stream.endBody()) {
+            endStream(new GracefulClose(), Transition.STREAM_RENEWED);
         }
-        Incarnation reader = stream.reader();
-        // WIRE: etcd states no incarnation. It never renews a stream, so if it replaces one, it may have restarted.
-        boolean hasRestarted = addressee == null ? current != null : !addressee.equals(reader);
-        if (current != null) {
-            // Use CONNECTING so that messages do not fall back to another lane while the stream is being replaced.
-            end(current, new PeerUnreachableException("replaced by a newer stream"), Phase.CONNECTING, hasRestarted);
-        } else if (hasRestarted || (addressee == null && posts != null && posts.mayHaveMissedRestart())) {
-            dropQueued();
-        }
-        addressee = reader;
-        current = stream;
-        attachedNanos = clock.nanoTime();
-        lastAckNanos = attachedNanos;
-        idleAllowanceNanos = stream.idleAllowanceNanos();
-        phase = Phase.ATTACHED;
-        consecutiveWrites = 0;
-        stream.opened();
-        events.emit(new PeerEvent.StreamOpened(type, Direction.OUTBOUND));
-        flusher.resume();
     }
 
-    /** Handles the attached stream's events in the mailbox. */
-    private final class Events implements OutboundStream.Listener {
-
-        @Override
-        public void written(long nowNanos) {
-            lastWriteNanos = nowNanos;
-            writes.wrote(nowNanos);
-            queue.recordProgress();
-            inFlight = Objects.requireNonNull(current).inFlight();
-            flusher.resume();
-        }
-
-        @Override
-        public void changed() {
-            lastAckNanos = Objects.requireNonNull(current).lastProgressNanos();
-            inFlight = Objects.requireNonNull(current).inFlight();
+    /** Encodes the next messages. Returns whether there is anything to write now. */
+    private boolean encodeNext(OutboundStream stream) {
+        if (SelectorThread.isCurrent() && queue.bytes() > SELECTOR_BYTES) {
+            mailbox.endTurn();
             flusher.signal();
+            return false;
         }
-
-        @Override
-        public void ended(Throwable cause) {
-            onStreamEnded(cause);
-        }
-
-        @Override
-        public void droppedByPeer(List<Long> groups) {
-            queue.markStalled(events.peer(), groups, lane);
-            groups.forEach(group -> events.emit(new InternalEvent.DroppedByPeer(group)));
-        }
-    }
-
-    /** Handles a pending post's events. Messages that are queued for a stream do not depend on the post's outcome. */
-    private final class PostEvents implements OrderedPosts.Listener {
-
-        @Override
-        public void addresseeLost(@Nullable Incarnation successor) {
-            if (!isQueueForStream() || (successor != null && !successor.equals(addressee))) {
-                queue.clear(DropReason.STREAM_LOST);
-            }
-        }
-
-        @Override
-        public void ended(boolean hasPipelineFailed) {
-            if (hasPipelineFailed && !isQueueForStream()) {
-                dropQueued();
-            }
-            flusher.signal();
-        }
-
-        /** Returns whether a stream is attached or is being renewed. */
-        private boolean isQueueForStream() {
-            return current != null || addressee != null;
-        }
-    }
-
-    private void onStreamEnded(Throwable cause) {
-        if (current != null) {
-            boolean isRenewal = cause instanceof GracefulClose;
-            // After a failure, drop the queued messages. The peer's Raft node may restart before the next stream opens,
-            // and must not receive messages that were queued before the restart.
-            end(current, cause, isRenewal ? Phase.CONNECTING : unattached, !isRenewal);
-            flusher.resume();
-        }
-    }
-
-    private void end(OutboundStream stream, Throwable cause, Phase next, boolean dropsQueue) {
-        current = null;
-        phase = closeCause == null ? next : Phase.DETACHED;
-        endedNanos = clock.nanoTime();
-        if (standby != null && !(cause instanceof GracefulClose)) {
-            // The peer may still be reading the failed stream, and would then reject messages on its successor.
-            standby.endStandby(cause);
-        }
-        stream.end(cause, () -> {
-            Runnable resumeSources = dropsQueue ? discardQueued() : () -> {};
-            pending.emit(() -> inFlight = 0);
-            // Resume the sources last, because a listener may close them in response to the events.
-            resumeSources.run();
-        });
-    }
-
-    /**
-     * Tells the lane that this member will dial its streams from now on. While no stream is attached, messages are
-     * queued until the dial succeeds or fails.
-     */
-    public void expectDial() {
-        mailbox.execute(() -> {
-            unattached = Phase.CONNECTING;
-            if (current == null && closeCause == null) {
-                phase = unattached;
-            }
-        });
-    }
-
-    /** Detaches the lane after a failed dial, unless a stream is attached. */
-    public void dialFailed() {
-        dialFailed(null);
-    }
-
-    /** Detaches the lane like {@link #dialFailed()}, and then emits the event, if there is one. */
-    public void dialFailed(PeerEvent.@Nullable DialFailed event) {
-        mailbox.execute(() -> {
-            if (posts != null) {
-                posts.dialFailed();
-            }
-            detachIfUnattached(event);
-        });
-    }
-
-    private void detachIfUnattached(@Nullable PeerEvent cause) {
-        Runnable resumeSources = () -> {};
-        if (current == null && phase != Phase.DETACHED) {
-            phase = Phase.DETACHED;
-            resumeSources = discardQueued();
-        }
-        if (cause != null) {
-            pending.add(cause);
+        // Count the messages as in flight before dequeuing them, so that a concurrent status query cannot miss them.
+        inFlight = stream.inFlight() + queue.messages();
+        try {
+            stream.fill(queue);
+        } finally {
+            inFlight = stream.inFlight();
         }
         pending.emit();
-        resumeSources.run();
-    }
-
-    /** {@linkplain OutboundStream#finish Finishes} the attached stream, if any. */
-    public void finish() {
-        mailbox.execute(() -> {
-            if (current != null) {
-                current.finishNow();
-            }
-        });
-    }
-
-    /** Closes the attached stream, if any. */
-    public void detach(Throwable cause) {
-        mailbox.execute(() -> onStreamEnded(cause));
-    }
-
-    /** Closes the lane and its stream. Drops the queued messages and any that are offered later. */
-    public void close(Throwable cause) {
-        mailbox.execute(() -> {
-            closeCause = cause;
-            onStreamEnded(cause);
-            detachIfUnattached(null);
-            queue.close(null);
-            if (posts != null) {
-                // The member may be added again, and its new stream would not wait for this post.
-                posts.abort(cause);
-            }
-        });
-    }
-
-    /**
-     * Writes a link heartbeat if one is due, closes a silent stream, and samples the queueing delay.
-     *
-     * @param nowNanos the time of this call. Acknowledgements that arrived before this time are processed first, even
-     *     if the mailbox is busy
-     * @param mayTimeOut false if this process has just resumed from a pause, in which case silence does not indicate a
-     *     failure
-     * @param isPeerSending whether the peer's inbound streams are delivering data
-     */
-    public void tick(long nowNanos, boolean mayTimeOut, boolean isPeerSending) {
-        mailbox.execute(() -> {
-            if (standby != null && standby.hasEnded()) {
-                standby = null;
-            } else if (standby != null) {
-                standby.tick(nowNanos, mayTimeOut, isPeerSending);
-            }
-            if (current != null) {
-                abortLatePost(nowNanos);
-                current.tick(nowNanos, mayTimeOut, isPeerSending);
-            } else if (mayTimeOut
-                    && unattached == Phase.DETACHED
-                    && nowNanos - endedNanos >= config.timers().dialTimeout().toNanos()) {
-                detachIfUnattached(null);
-            }
-        });
-    }
-
-    /** Limits how long appends wait for a post, whose connection may have been lost in an outage that has ended. */
-    private void abortLatePost(long nowNanos) {
-        if (posts == null || !posts.isPending()) {
-            return;
+        if (!stream.hasPiece() && queue.messages() > 0) {
+            // All dequeued messages were dropped, so continue with the next ones.
+            flusher.signal();
         }
-        long limit = events.health()
-                .detector()
-                .dialNanos(config.timers().dialTimeout().toNanos());
-        if (nowNanos - attachedNanos >= limit) {
-            posts.timeOut(new PeerUnreachableException(
-                    "no response within " + limit / 1_000_000 + " ms after the msgapp stream opened"));
-        }
+        return stream.hasPiece();
+    }
+
+    // Status.
+
+    /** Returns whether a stream is attached or expected. */
+    public boolean isUsable() {
+        return state.rejection == null;
+    }
+
+    public boolean isAttached() {
+        return state == State.ATTACHED;
     }
 
     /** Returns the time since the last acknowledgement, or {@link Long#MAX_VALUE} if no stream is attached. */
@@ -550,6 +583,6 @@ public final class StreamWriter {
 
     @Override
     public String toString() {
-        return lane.label() + " lane, " + phase + ", " + LogText.count(queue.messages(), "message") + " waiting";
+        return lane.label() + " lane, " + state + ", " + LogText.count(queue.messages(), "message") + " waiting";
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.PeerHarness;
 import dev.rafthttp.internal.peer.PeerParts;
@@ -179,8 +180,47 @@ class StreamDialerTest {
     }
 
     @Test
+    void shouldShortenBackoffOnlyWhileMessagesAreDropped() {
+        for (int i = 0; i < 8; i++) {
+            failDial();
+            awaitRedial();
+        }
+        failDial();
+        int before = dials.size();
+
+        hurry();
+        harness.pass(100);
+        assertThat(dials).hasSize(before + 1);
+
+        failDial();
+        harness.pass(100);
+        assertThat(dials).hasSize(before + 2);
+
+        harness.pass(800);
+        failDial();
+        harness.pass(490);
+        assertThat(dials).hasSize(before + 2);
+    }
+
+    @Test
+    void shouldNotShortenBackoffAfterPermanentRejection() {
+        last().isBlockable = false;
+        last().listener.rejected(new ClusterMismatchException("another cluster"));
+
+        hurry();
+        harness.pass(400);
+
+        assertThat(dials).hasSize(1);
+    }
+
+    private void hurry() {
+        PeerParts.mailbox(harness.peer).execute(dialer::hurry);
+    }
+
+    @Test
     void shouldSkipBackoffOncePerIncarnation() {
-        PeerParts.restarts(harness.peer).onStart(dialer::skipBackoff);
+        PeerParts.restarts(harness.peer)
+                .onStart(() -> PeerParts.mailbox(harness.peer).execute(dialer::skipBackoff));
         for (String process : List.of("a", "a", "b", "b")) {
             failDial();
             PeerParts.restarts(harness.peer).requested(new Incarnation(process, 0));

@@ -19,8 +19,7 @@ class StreamMemoryTest {
 
     private final PeerHarness harness = new PeerHarness(builder -> builder.queue(4096, 8 * MIB), false);
     private final MemoryBudget budget = harness.memory();
-    private final DecoderMemory.Reservation otherStream =
-            budget.streams(StreamType.MESSAGE).open(() -> {});
+    private final DecoderMemory.Reservation otherStream = budget.reserveForStream(StreamType.MESSAGE, () -> {});
     private final TestReader reader = new TestReader(harness, StreamType.MESSAGE);
 
     @Test

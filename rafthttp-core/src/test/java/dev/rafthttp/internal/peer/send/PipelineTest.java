@@ -324,13 +324,7 @@ class PipelineTest {
 
     private Pipeline pipeline(Poster to) {
         return new Pipeline(
-                fixture.environment().config(),
-                fixture.scheduler,
-                new Mailbox(Runnable::run),
-                to,
-                urls,
-                stats.path,
-                () -> {});
+                fixture.environment().config(), fixture.scheduler, new Mailbox(Runnable::run), to, urls, stats.path);
     }
 
     private boolean offer(Message message) {

@@ -15,6 +15,7 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.common.Acknowledgement;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.ExpectedErrors;
+import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -45,7 +46,7 @@ class StreamWriterPhaseTest {
         harness.offer(app(1));
         harness.offer(heartbeat(1));
 
-        harness.writer.dialFailed();
+        harness.writer.dialFailed(null);
 
         assertThat(harness.drops)
                 .containsExactlyInAnyOrder(
@@ -57,16 +58,45 @@ class StreamWriterPhaseTest {
 
     @Test
     void shouldDropMessageWhenLaneIsDetached() {
-        harness.writer.dialFailed();
+        harness.writer.dialFailed(null);
 
         harness.offer(heartbeat(1));
 
-        assertThat(harness.drops).containsExactly(new Drop(heartbeat(1), DropReason.STREAM_LOST));
+        assertThat(harness.drops).containsExactly(new Drop(heartbeat(1), DropReason.UNREACHABLE));
+    }
+
+    @Test
+    void shouldQueueMessagesAgainWhenPeerHasStarted() {
+        harness.writer.dialFailed(null);
+        harness.offer(heartbeat(1));
+
+        harness.writer.peerStarted();
+        harness.offer(heartbeat(2));
+        harness.attach(sink);
+
+        assertWritten(sink, heartbeat(2));
+    }
+
+    @Test
+    void shouldLogEachTransition() {
+        try (LogLines log = LogLines.debugOf(StreamWriter.class)) {
+            harness.attach(sink).close(RESET);
+            harness.offer(heartbeat(1));
+            harness.writer.dialFailed(null);
+            harness.writer.close(REMOVED);
+
+            assertThat(log.texts())
+                    .containsExactly(
+                            "message lane to peer 2: CONNECTING -> ATTACHED (STREAM_OPENED, 0 queued)",
+                            "message lane to peer 2: ATTACHED -> CONNECTING (STREAM_LOST, 0 queued)",
+                            "message lane to peer 2: CONNECTING -> DETACHED (DIAL_FAILED, 1 queued)",
+                            "message lane to peer 2: DETACHED -> CLOSED (CLOSED, 0 queued)");
+        }
     }
 
     @Test
     void shouldAcceptMessagesWhenLaneIsReattached() {
-        harness.writer.dialFailed();
+        harness.writer.dialFailed(null);
         harness.attach(sink);
         assertThat(harness.writer.isUsable()).isTrue();
         assertThat(harness.writer.isAttached()).isTrue();
@@ -81,7 +111,7 @@ class StreamWriterPhaseTest {
     void shouldStayAttachedWhenAnotherDialFails() {
         harness.attach(sink);
 
-        harness.writer.dialFailed();
+        harness.writer.dialFailed(null);
         harness.offer(heartbeat(1));
 
         assertThat(harness.writer.isAttached()).isTrue();
@@ -112,7 +142,7 @@ class StreamWriterPhaseTest {
         harness.offer(heartbeat(1));
         assertThat(harness.drops).isEmpty();
 
-        harness.writer.dialFailed();
+        harness.writer.dialFailed(null);
 
         assertThat(harness.drops).containsExactly(new Drop(heartbeat(1), DropReason.STREAM_LOST));
     }

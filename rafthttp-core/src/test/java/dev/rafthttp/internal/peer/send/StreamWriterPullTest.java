@@ -36,7 +36,7 @@ class StreamWriterPullTest {
 
         harness.offer(heartbeat(1));
 
-        assertThat(harness.drops).containsExactly(new Drop(heartbeat(1), DropReason.STREAM_LOST));
+        assertThat(harness.drops).containsExactly(new Drop(heartbeat(1), DropReason.UNREACHABLE));
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.peer.send;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.PeerFixture;
@@ -112,11 +113,10 @@ class StreamWriterRaceIT {
     private StreamWriter writer() {
         return new StreamWriter(
                 StreamType.MESSAGE,
-                true,
+                Dialect.PUSH,
                 PeerFixture.environment(scheduler, Runnable::run),
                 new Mailbox(Runnable::run),
-                new RecordingStats(new RecordingCallback(), id -> this::record, scheduler, Runnable::run).path,
-                null);
+                new RecordingStats(new RecordingCallback(), id -> this::record, scheduler, Runnable::run).path);
     }
 
     private void record(PeerEvent event) {

@@ -76,7 +76,7 @@ class StreamWriterStressIT {
     private final PeerEnvironment environment = PeerFixture.environment(scheduler, threads);
     private final Mailbox mailbox = new Mailbox(environment.writeScheduler()::executeUrgent);
     private final StreamWriter writer =
-            new StreamWriter(StreamType.MESSAGE, true, environment, mailbox, stats.path, null);
+            new StreamWriter(StreamType.MESSAGE, Dialect.PUSH, environment, mailbox, stats.path);
 
     @AfterEach
     void stop() {
@@ -184,7 +184,7 @@ class StreamWriterStressIT {
         switch (random.nextInt(8)) {
             case 0, 1, 2 -> attach(new RandomSink(random.split(), 200));
             case 3 -> {
-                writer.dialFailed();
+                writer.dialFailed(null);
                 attach(new RandomSink(random.split(), 200));
             }
             case 4 -> {

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.peer.send;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
@@ -61,11 +62,10 @@ public final class WriterHarness {
         PeerEnvironment environment = fixture.environment(changes);
         writer = new StreamWriter(
                 StreamType.MESSAGE,
-                dialed,
+                dialed ? Dialect.PUSH : Dialect.ETCD,
                 environment,
                 new Mailbox(environment.writeScheduler()::executeUrgent),
-                stats.path,
-                null);
+                stats.path);
     }
 
     /** Returns the lane's counters. */

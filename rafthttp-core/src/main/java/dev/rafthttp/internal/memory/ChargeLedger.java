@@ -1,0 +1,70 @@
+package dev.rafthttp.internal.memory;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.rafthttp.internal.util.Invariants;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Checks that one transport releases all that it charges to a shared {@link MemoryBudget}. A leak would otherwise show
+ * only much later, as messages that other transports drop. Does nothing unless assertions are enabled. Thread-safe.
+ */
+public final class ChargeLedger {
+
+    private static final boolean IS_ENABLED = ChargeLedger.class.desiredAssertionStatus();
+
+    /** How long the threads that a close has interrupted may take to release their charges. */
+    private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    @GuardedBy("this") private long bytes;
+
+    @GuardedBy("this") private int pendingStages;
+
+    ChargeLedger() {}
+
+    /** Records a charge, or a release if {@code change} is negative. */
+    void record(long change) {
+        if (IS_ENABLED) {
+            synchronized (this) {
+                bytes += change;
+                assert bytes >= 0 : Invariants.violation(-bytes + " more bytes were released than charged");
+                notifyAll();
+            }
+        }
+    }
+
+    /** Records a stage from Raft. Its message may remain charged until it completes, even after the close. */
+    public void awaits(CompletionStage<?> stage) {
+        if (IS_ENABLED) {
+            addStages(1);
+            stage.whenComplete((result, failure) -> addStages(-1));
+        }
+    }
+
+    private synchronized void addStages(int change) {
+        pendingStages += change;
+        notifyAll();
+    }
+
+    /** Asserts that nothing remains charged, unless Raft has stages pending. Call when the transport has closed. */
+    public void assertSettled() {
+        assert awaitSettled() : Invariants.violation("a closed transport has not released " + bytes() + " bytes");
+    }
+
+    private synchronized long bytes() {
+        return bytes;
+    }
+
+    private synchronized boolean awaitSettled() {
+        long deadline = System.nanoTime() + SETTLE_NANOS;
+        try {
+            while (bytes != 0 && pendingStages == 0 && deadline - System.nanoTime() > 0) {
+                TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return true;
+        }
+        return bytes == 0 || pendingStages > 0;
+    }
+}
