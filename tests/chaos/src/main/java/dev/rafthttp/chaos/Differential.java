@@ -49,10 +49,10 @@ final class Differential {
      * saturate two cores for several minutes.
      */
     private static final String SIDECAR_OPTIONS =
-            "SIDECAR_JAVA_OPTS=-XX:TieredStopAtLevel=1 -Xmx" + OutageRun.SIDECAR_HEAP_MIB + "m";
+            "SIDECAR_JAVA_OPTS=-ea:dev.rafthttp... -XX:TieredStopAtLevel=1 -Xmx" + OutageRun.SIDECAR_HEAP_MIB + "m";
 
     /** The MicroRaft node needs a large heap because it keeps its store, log and snapshot in memory. */
-    private static final String NODE_OPTIONS = "NODE_JAVA_OPTS=-Xmx1g";
+    private static final String NODE_OPTIONS = "NODE_JAVA_OPTS=-ea:dev.rafthttp... -Xmx1g";
 
     /** Detects thread crashes, which do not necessarily terminate a Java or Rust process. */
     private static final Pattern THREAD_CRASH =

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
  * The safety checker's findings, extracted from the combined container logs across all restarts.
  *
  * @param checkers the number of times a sidecar or relay started its checker
- * @param violations the log lines that report a violation
+ * @param violations the log lines that report a violation, of Raft's safety or of one of the transport's assertions
  */
 record SafetyLog(long checkers, List<String> violations) {
     static final String CHECKED = "Raft safety checking is enabled";

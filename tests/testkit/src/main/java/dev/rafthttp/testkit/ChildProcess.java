@@ -45,6 +45,20 @@ public final class ChildProcess implements AutoCloseable {
         process.onExit().thenAccept(RUNNING::remove);
     }
 
+    /** Fails the current test if an assertion has failed in a process, even if the test expects no more of it. */
+    static void checkAssertions(String command, String output) {
+        output.lines()
+                .filter(line -> line.contains("invariant violated: "))
+                .findFirst()
+                .ifPresent(line -> ErrorCheck.record(line + " in " + command, null));
+    }
+
+    private void checkAssertions() {
+        if (log != null && Files.isRegularFile(log)) {
+            checkAssertions(command, output());
+        }
+    }
+
     /** Returns the underlying process. */
     public Process process() {
         return process;
@@ -109,6 +123,7 @@ public final class ChildProcess implements AutoCloseable {
             throw new Command.FailedException(
                     this + " did not exit within " + limit.toSeconds() + " s; output:\n" + output());
         }
+        checkAssertions();
         return process.exitValue();
     }
 
@@ -123,6 +138,7 @@ public final class ChildProcess implements AutoCloseable {
         killTree(process);
         // Wait uninterruptibly because this also runs as cleanup after a test timeout.
         process.onExit().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+        checkAssertions();
     }
 
     private static void killTree(Process root) {

@@ -127,7 +127,9 @@ public final class Command {
                     throw new FailedException(this + " did not exit within " + timeout.toSeconds() + " s; output:\n"
                             + child.output() + ChildProcess.read(stderr));
                 }
-                return new Result(child.process().exitValue(), child.output(), ChildProcess.read(stderr));
+                String errors = ChildProcess.read(stderr);
+                ChildProcess.checkAssertions(toString(), errors);
+                return new Result(child.process().exitValue(), child.output(), errors);
             } finally {
                 Files.delete(stdout);
                 Files.delete(stderr);

@@ -26,6 +26,7 @@ import org.slf4j.helpers.MessageFormatter;
 /**
  * Fails a test during which any thread throws an uncaught exception or logs an ERROR line, unless the test declares it
  * with {@link ExpectedErrors}. The transport survives such errors by design, so a test would not notice them otherwise.
+ * A failed assertion of the product counts as an uncaught exception, also in a {@link ChildProcess}.
  *
  * <p>JUnit registers this extension automatically. It relies on each JVM running one test at a time.
  */
@@ -78,7 +79,7 @@ public final class ErrorCheck implements BeforeAllCallback, AfterEachCallback, A
         }
     }
 
-    private static void record(String text, @Nullable Throwable thrown) {
+    static void record(String text, @Nullable Throwable thrown) {
         ERRORS.add(new AssertionError(
                 "error on thread " + Thread.currentThread().getName() + ": " + text
                         + (thrown == null ? "" : ": " + thrown),

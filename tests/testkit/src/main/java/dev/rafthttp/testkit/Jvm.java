@@ -12,14 +12,18 @@ import java.util.stream.Stream;
 
 /**
  * Builds commands that start a child JVM with the current class path. For fast startup, the JVM defaults to a 256 MiB
- * heap and uses only the C1 compiler. Options passed by the caller override these defaults.
+ * heap and uses only the C1 compiler. Its assertions are enabled. Options passed by the caller override these defaults.
  */
 public final class Jvm {
     /** The {@code java} executable of the current JVM. */
     public static final Path JAVA = Path.of(System.getProperty("java.home"), "bin", "java");
 
+    /** Enables the assertions of our packages. {@link ChildProcess} reports their failures. */
+    public static final String ASSERTIONS = "-ea:dev.rafthttp...";
+
     /** JVM options for short-lived processes. */
-    public static final List<String> QUICK = List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
+    public static final List<String> QUICK =
+            List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", ASSERTIONS);
 
     /** Enables the C2 compiler, whose intrinsics for SHA-256 and AES-GCM speed up large snapshots and TLS. */
     public static final String C2 = "-XX:TieredStopAtLevel=4";

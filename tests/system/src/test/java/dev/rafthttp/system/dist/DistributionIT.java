@@ -53,7 +53,7 @@ class DistributionIT {
         return Command.of(Stream.concat(Stream.of(program), Stream.of(args)).toList())
                 .withoutInheritedEnv()
                 .env("PATH", path)
-                .env("RAFTHTTP_JAVA_OPTS", "-XX:TieredStopAtLevel=1")
+                .env("RAFTHTTP_JAVA_OPTS", "-XX:TieredStopAtLevel=1 " + Jvm.ASSERTIONS)
                 .env(environment)
                 .run();
     }
