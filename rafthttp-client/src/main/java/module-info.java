@@ -3,6 +3,7 @@ module dev.rafthttp.client {
     requires transitive dev.rafthttp.core;
     requires org.eclipse.jetty.client;
     requires org.slf4j;
+    requires static com.google.errorprone.annotations;
 
     exports dev.rafthttp.internal.client to
             dev.rafthttp.server;

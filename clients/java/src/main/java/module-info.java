@@ -3,6 +3,7 @@ module dev.rafthttp.sidecarclient {
     requires transitive dev.rafthttp.core;
     requires dev.rafthttp.session;
     requires org.slf4j;
+    requires static com.google.errorprone.annotations;
 
     exports dev.rafthttp.sidecarclient;
 }

@@ -3,6 +3,7 @@ module dev.rafthttp.metrics {
     requires transitive dev.rafthttp.core;
     requires transitive io.prometheus.metrics.model;
     requires static micrometer.core;
+    requires static com.google.errorprone.annotations;
 
     exports dev.rafthttp.metrics.export;
 }

@@ -1,5 +1,6 @@
 package dev.rafthttp.junit;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
@@ -33,8 +34,7 @@ import org.slf4j.LoggerFactory;
 public final class RaftCluster extends RaftNetwork implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftCluster.class);
 
-    /** Guarded by the class. */
-    private static boolean isWarm;
+    @GuardedBy("RaftCluster.class") private static boolean isWarm;
 
     private final TestCluster sidecars;
     private boolean isClosed;

@@ -1,5 +1,6 @@
 package dev.rafthttp.junit;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.raftpb.Message;
@@ -22,8 +23,11 @@ final class RecentMessages {
     /** Number of messages to retain. This is enough to show an election without making the failure report too long. */
     private static final int MAX_MESSAGES = 200;
 
-    private final Deque<TimedMessage> recent = new ArrayDeque<>();
+    @GuardedBy("this") private final Deque<TimedMessage> recent = new ArrayDeque<>();
+
+    // Guarded by this, but used in lambdas, which Error Prone cannot check.
     private final Map<MessageType, Message> latestByType = new EnumMap<>(MessageType.class);
+
     private @Nullable Message latestFromLeader;
 
     private record TimedMessage(Instant time, Message message) {

@@ -1,5 +1,6 @@
 package dev.rafthttp.relay;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.CannotRunException;
@@ -63,10 +64,11 @@ final class Membership {
      * Removed members that no longer fit in the persisted set of former members, oldest first. Their removal stays in
      * effect until the relay restarts.
      */
-    private final Set<MemberId> retired = new LinkedHashSet<>();
+    @GuardedBy("this") private final Set<MemberId> retired = new LinkedHashSet<>();
 
     private volatile State state;
-    private boolean closed;
+
+    @GuardedBy("this") private boolean closed;
 
     /**
      * An immutable snapshot of the membership.
@@ -267,7 +269,7 @@ final class Membership {
         }
     }
 
-    private void put(RelayMember member, ChangesFile.Changes<RelayMember> changes) {
+    @GuardedBy("this") private void put(RelayMember member, ChangesFile.Changes<RelayMember> changes) {
         if (find(member.id()).isEmpty()) {
             checkCapacity(member);
         }
@@ -313,7 +315,7 @@ final class Membership {
      * Adds or updates the member's proxy. The name is recorded first, because the proxy needs it to verify
      * certificates.
      */
-    private void putProxy(RelayMember member) {
+    @GuardedBy("this") private void putProxy(RelayMember member) {
         names.put(member.id(), member.name());
         try {
             proxies.put(member);
@@ -409,7 +411,7 @@ final class Membership {
      * Discards a former member's counters. Its removal stays in effect until {@link #MAX_RETIRED} more members have
      * been retired.
      */
-    private void retire(MemberId id) {
+    @GuardedBy("this") private void retire(MemberId id) {
         proxies.forgetTraffic(id);
         retired.remove(id);
         retired.add(id);
@@ -421,7 +423,7 @@ final class Membership {
     }
 
     /** Discards all state for a member ID, unless the member is still routed or its removal must stay in effect. */
-    private void forgetIfUnused(MemberId id) {
+    @GuardedBy("this") private void forgetIfUnused(MemberId id) {
         if (!state.members.containsKey(id)
                 && !state.former.contains(id)
                 && !state.changes.removed().contains(id)

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecarclient;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.session.Member;
@@ -19,11 +20,16 @@ import org.jspecify.annotations.Nullable;
 /** The membership according to the node, which is sent in full with each change and each Hello. Thread-safe. */
 final class MemberTable {
     private final Executor reports;
-    private final Map<Long, Member> members = new LinkedHashMap<>();
-    private boolean isComplete;
-    private long version;
-    private @Nullable ClientSession session;
-    private @Nullable RuntimeException stopCause;
+
+    @GuardedBy("this") private final Map<Long, Member> members = new LinkedHashMap<>();
+
+    @GuardedBy("this") private boolean isComplete;
+
+    @GuardedBy("this") private long version;
+
+    @GuardedBy("this") private @Nullable ClientSession session;
+
+    @GuardedBy("this") private @Nullable RuntimeException stopCause;
 
     /** The changes without a result, oldest first. They outlive sessions. */
     private final Queue<Change> changes = new ConcurrentLinkedQueue<>();
@@ -78,7 +84,7 @@ final class MemberTable {
         return version == 0 ? Optional.empty() : Optional.of(publish(next));
     }
 
-    private Membership publish(ClientSession target) {
+    @GuardedBy("this") private Membership publish(ClientSession target) {
         long published = version;
         target.expectResult().thenAcceptAsync(result -> complete(published, failure(result)), reports);
         return Membership.newBuilder()

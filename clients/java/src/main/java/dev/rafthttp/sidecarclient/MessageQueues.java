@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecarclient;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -17,7 +18,8 @@ final class MessageQueues<T> {
 
     private final Lane<T> urgent = new Lane<>();
     private final Lane<T> bulk = new Lane<>();
-    private boolean isClosed;
+
+    @GuardedBy("this") private boolean isClosed;
 
     private record Element<T>(T value, long bytes) {}
 

@@ -6,6 +6,7 @@ import static dev.rafthttp.sidecarclient.Reports.LOG;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
@@ -67,11 +68,12 @@ public final class SidecarClient implements AutoCloseable {
     /** Guards writes to the following fields, and is notified when they change. */
     private final Object lock = new Object();
 
-    private boolean isStarted;
+    @GuardedBy("lock") private boolean isStarted;
+
     private volatile boolean isStopped;
 
     /** The most recent session, which may still be connecting. */
-    private @Nullable ClientSession latest;
+    @GuardedBy("lock") private @Nullable ClientSession latest;
 
     private volatile @Nullable ClientSession connected;
 

@@ -6,6 +6,7 @@ import static dev.rafthttp.session.ToNode.FrameCase.READY;
 import static dev.rafthttp.session.ToNode.FrameCase.RESULT;
 import static dev.rafthttp.session.ToNode.FrameCase.WAITING;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.Envelope;
@@ -68,7 +69,7 @@ final class Snapshots {
     private final @Nullable SnapshotHandler handler;
 
     /** For each member, a future per unfinished transfer, oldest first. It completes when the transfer may start. */
-    private final Map<MemberId, Set<CompletableFuture<Void>>> turns = new HashMap<>();
+    @GuardedBy("this") private final Map<MemberId, Set<CompletableFuture<Void>>> turns = new HashMap<>();
 
     Snapshots(ClientSession.Context context, @Nullable SnapshotHandler handler) {
         this.context = context;

@@ -1,5 +1,6 @@
 package dev.rafthttp.microraft;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.microraft.proto.MessageContext;
@@ -44,8 +45,10 @@ final class ChunkUploads {
     private final RaftpbMapping mapping;
     private final Consumer<Message> send;
     private final BiFunction<Message, SnapshotSource, CompletionStage<Void>> uploader;
-    private final Map<RaftEndpoint, Key> inFlight = new HashMap<>();
-    private final Map<RaftEndpoint, Upload> next = new HashMap<>();
+
+    @GuardedBy("this") private final Map<RaftEndpoint, Key> inFlight = new HashMap<>();
+
+    @GuardedBy("this") private final Map<RaftEndpoint, Upload> next = new HashMap<>();
 
     /**
      * Identifies a chunk upload.

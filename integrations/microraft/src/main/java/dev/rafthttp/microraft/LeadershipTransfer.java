@@ -1,5 +1,6 @@
 package dev.rafthttp.microraft;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.microraft.RaftNode;
 import io.microraft.report.RaftNodeReport;
 import io.microraft.transport.Transport;
@@ -15,7 +16,8 @@ final class LeadershipTransfer {
 
     private final RaftNode node;
     private final Transport transport;
-    private CompletableFuture<Void> latest = CompletableFuture.completedFuture(null);
+
+    @GuardedBy("this") private CompletableFuture<Void> latest = CompletableFuture.completedFuture(null);
 
     LeadershipTransfer(RaftNode node, Transport transport) {
         this.node = node;

@@ -1,5 +1,6 @@
 package dev.rafthttp.microraft;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
@@ -53,8 +54,8 @@ public final class MicroRaftGroups implements AutoCloseable {
     private final GroupReplica.Host host;
     private final List<ScheduledExecutorService> threads;
 
-    /** Guarded by this. The same lock serializes starting and terminating nodes. */
-    private boolean isClosed;
+    /** The same lock serializes starting and terminating nodes. */
+    @GuardedBy("this") private boolean isClosed;
 
     /** Decides whether to create a local replica for an unknown group. */
     @FunctionalInterface

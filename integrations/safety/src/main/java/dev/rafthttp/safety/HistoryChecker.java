@@ -1,5 +1,6 @@
 package dev.rafthttp.safety;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
@@ -47,13 +48,17 @@ public final class HistoryChecker {
 
     private final Consumer<SafetyViolation> listener;
 
-    // The remaining fields are guarded by this.
-    private final Map<MemberId, MemberHistory> members = new HashMap<>();
-    private final Violations violations = new Violations();
-    private final Coverage coverage = new Coverage();
-    private final HistoryRules rules = new HistoryRules(violations, coverage);
-    private final AppliedDigests digests = new AppliedDigests(violations, coverage);
-    private OptionalLong group = OptionalLong.empty();
+    @GuardedBy("this") private final Map<MemberId, MemberHistory> members = new HashMap<>();
+
+    @GuardedBy("this") private final Violations violations = new Violations();
+
+    @GuardedBy("this") private final Coverage coverage = new Coverage();
+
+    @GuardedBy("this") private final HistoryRules rules = new HistoryRules(violations, coverage);
+
+    @GuardedBy("this") private final AppliedDigests digests = new AppliedDigests(violations, coverage);
+
+    @GuardedBy("this") private OptionalLong group = OptionalLong.empty();
 
     /** What is known about a node that has just connected. */
     public enum Start {
@@ -78,13 +83,16 @@ public final class HistoryChecker {
 
     /** Checks a message that a member has sent to the envelope's peer. */
     public void sent(MemberId sender, Envelope envelope, long timeMillis) {
-        check(() -> {
+        List<SafetyViolation> found;
+        synchronized (this) {
             MemberHistory from = members.get(sender);
             MemberHistory to = members.get(envelope.peer());
             if (from != null && to != null && isFollowed(envelope)) {
                 rules.sent(from, to, envelope.message(), Seen.of(envelope.message(), timeMillis));
             }
-        });
+            found = violations.drainPending();
+        }
+        found.forEach(listener);
     }
 
     /** Records a message that a member has sent, and that the envelope's peer is about to receive. */
@@ -101,7 +109,7 @@ public final class HistoryChecker {
         }
     }
 
-    private boolean isFollowed(Envelope envelope) {
+    @GuardedBy("this") private boolean isFollowed(Envelope envelope) {
         Message message = envelope.message();
         if (!RELEVANT.contains(message.getType()) || message.getFrom() == 0 || message.getTo() == 0) {
             return false;
@@ -145,7 +153,12 @@ public final class HistoryChecker {
      */
     public void applied(MemberId member, long index, String digest, long timeMillis) {
         validDigest(digest);
-        check(() -> digests.check(member, index, digest, timeMillis));
+        List<SafetyViolation> found;
+        synchronized (this) {
+            digests.check(member, index, digest, timeMillis);
+            found = violations.drainPending();
+        }
+        found.forEach(listener);
     }
 
     /**
@@ -159,15 +172,6 @@ public final class HistoryChecker {
                     "invalid digest of " + digest.length() + " characters: must have 1 to " + MAX_DIGEST_LENGTH);
         }
         return digest;
-    }
-
-    private void check(Runnable event) {
-        List<SafetyViolation> pending;
-        synchronized (this) {
-            event.run();
-            pending = violations.drainPending();
-        }
-        pending.forEach(listener);
     }
 
     /** Returns the results so far. */

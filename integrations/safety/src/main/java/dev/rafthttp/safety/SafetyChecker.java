@@ -1,5 +1,6 @@
 package dev.rafthttp.safety;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
@@ -42,19 +43,21 @@ public final class SafetyChecker {
 
     private final Consumer<SafetyViolation> listener;
 
-    // The remaining fields are guarded by this.
-    private Violations violations = new Violations();
-    private GroupChecker single;
+    @GuardedBy("this") private Violations violations = new Violations();
+
+    @GuardedBy("this") private GroupChecker single;
 
     /** The checker for each group, ordered from least to most recently active. */
-    private final Map<Long, GroupChecker> groups = new LinkedHashMap<>(16, 0.75f, true);
+    @GuardedBy("this") private final Map<Long, GroupChecker> groups = new LinkedHashMap<>(16, 0.75f, true);
 
     /** The estimated heap size of {@link #groups}. */
-    private long groupBytes;
+    @GuardedBy("this") private long groupBytes;
 
-    private long messages;
-    private long checked;
-    private long skipped;
+    @GuardedBy("this") private long messages;
+
+    @GuardedBy("this") private long checked;
+
+    @GuardedBy("this") private long skipped;
 
     /**
      * Creates a checker with an empty history.
@@ -118,7 +121,7 @@ public final class SafetyChecker {
         pending.forEach(listener);
     }
 
-    private boolean check(long group, Message message, int[] checksums, Seen seen) {
+    @GuardedBy("this") private boolean check(long group, Message message, int[] checksums, Seen seen) {
         if (group == Envelope.NO_GROUP) {
             return single.check(message, checksums, seen);
         }

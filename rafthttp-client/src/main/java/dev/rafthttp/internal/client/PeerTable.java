@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.client;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
@@ -59,7 +60,7 @@ final class PeerTable implements PeerRegistry {
     /**
      * Remotes that were added automatically on first contact. They count toward the remote limit and expire when idle.
      */
-    private final Set<MemberId> introduced = new HashSet<>();
+    @GuardedBy("this") private final Set<MemberId> introduced = new HashSet<>();
 
     /** Explicitly removed members, which the default remote policy rejects. */
     private final Set<MemberId> removed = ConcurrentHashMap.newKeySet();

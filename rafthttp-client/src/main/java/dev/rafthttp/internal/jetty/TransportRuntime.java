@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.jetty;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.TransportStatus.Removal;
 import dev.rafthttp.internal.config.TransportConfig;
@@ -54,9 +55,9 @@ public final class TransportRuntime implements AutoCloseable {
     private final OwnThreads ownThreads = new OwnThreads();
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    // Guarded by this.
-    private boolean started;
-    private @Nullable CloseDeadline deadline;
+    @GuardedBy("this") private boolean started;
+
+    @GuardedBy("this") private @Nullable CloseDeadline deadline;
 
     /**
      * Creates a runtime. Before {@link #start} is called, threads are started only to run Raft callbacks.

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.callback;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.memory.MemoryBudget;
@@ -32,14 +33,16 @@ final class PeerQueue {
     private final int maxMessages;
     private final Consumer<PeerQueue> onReady;
     private final Consumer<Envelope> onDrop;
-    private final Deque<Item> items = new ArrayDeque<>();
+
+    @GuardedBy("this") private final Deque<Item> items = new ArrayDeque<>();
 
     // These include the batch that the consumer has taken.
-    private int messages;
-    private long bytes;
+    @GuardedBy("this") private int messages;
+
+    @GuardedBy("this") private long bytes;
 
     /** Whether the consumer has been notified, and has not found the queue empty since. */
-    private boolean isClaimed;
+    @GuardedBy("this") private boolean isClaimed;
 
     private volatile boolean closed;
 

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.codec;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.memory.ArrayPool;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.spi.Compression;
@@ -23,7 +24,8 @@ final class BlockBuffer {
     // The array borrowed from the pool, or null if there is none. Modified only while holding the lock, but may be read
     // without it.
     private volatile byte @Nullable [] borrowed;
-    private boolean closed;
+
+    @GuardedBy("this") private boolean closed;
 
     BlockBuffer(MemoryBudget budget) {
         this.budget = budget;

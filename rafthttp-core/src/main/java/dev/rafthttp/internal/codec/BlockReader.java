@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.codec;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.codec.BlockHeader.Kind;
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
@@ -41,8 +42,7 @@ public final class BlockReader implements AutoCloseable {
 
     private ByteBuffer payload = NONE;
 
-    /** Guarded by this. */
-    private boolean closed;
+    @GuardedBy("this") private boolean closed;
 
     private long offset;
     private long blockOffset;

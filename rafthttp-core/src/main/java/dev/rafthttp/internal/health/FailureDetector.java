@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.health;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.stats.DurationWindow;
@@ -34,9 +35,12 @@ public final class FailureDetector {
 
     private final TransportConfig config;
     private final DurationWindow recent = new DurationWindow(16);
-    private long lowest;
-    private long smoothed;
-    private long variation;
+
+    @GuardedBy("this") private long lowest;
+
+    @GuardedBy("this") private long smoothed;
+
+    @GuardedBy("this") private long variation;
 
     FailureDetector(TransportConfig config) {
         this.config = config;

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.health;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
@@ -67,14 +68,20 @@ public final class OutageLog {
     private final RateLimitedLogger limiter;
     private final LongAdder dropped = new LongAdder();
 
-    // Guarded by this.
-    private final Set<StreamType> failedStreams = EnumSet.noneOf(StreamType.class);
-    private final Set<String> rejections = new HashSet<>();
-    private boolean isShutdownExpected;
-    private long gracefulCloseNanos;
-    private long startNanos;
-    private String lossWarning = "";
-    private Scheduler.Cancellable graceTimer = Scheduler.Cancellable.NONE;
+    @GuardedBy("this") private final Set<StreamType> failedStreams = EnumSet.noneOf(StreamType.class);
+
+    @GuardedBy("this") private final Set<String> rejections = new HashSet<>();
+
+    @GuardedBy("this") private boolean isShutdownExpected;
+
+    @GuardedBy("this") private long gracefulCloseNanos;
+
+    @GuardedBy("this") private long startNanos;
+
+    @GuardedBy("this") private String lossWarning = "";
+
+    @GuardedBy("this") private Scheduler.Cancellable graceTimer = Scheduler.Cancellable.NONE;
+
     private volatile State state = State.STARTING;
 
     /**
@@ -180,7 +187,7 @@ public final class OutageLog {
         }
     }
 
-    private void logStart(String line) {
+    @GuardedBy("this") private void logStart(String line) {
         if (isShutdownExpected && startNanos - gracefulCloseNanos < SHUTDOWN_NANOS) {
             state = State.SHUT_DOWN;
             Log.at(info, LOG, "peer {} has shut down", peer);
@@ -193,7 +200,7 @@ public final class OutageLog {
         state = limiter.log(warn, "{}", line) ? State.UNREACHABLE : State.UNLOGGED;
     }
 
-    private void start() {
+    @GuardedBy("this") private void start() {
         if (!isOngoing()) {
             startNanos = clock.nanoTime();
             state = State.UNLOGGED;

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.health;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Lane;
@@ -50,11 +51,14 @@ public final class PeerHealth implements InternalListener {
     /** The last attempt to reach the peer, if it failed and no stream or response has arrived since. */
     private volatile @Nullable FailedAttempt failedAttempt;
 
-    // Guarded by this.
+    // Guarded by this, but used in lambdas, which Error Prone cannot check.
     private final Set<PeerEvent.StreamOpened> streams = new HashSet<>();
-    private final Queue<PeerEvent> changes = new ArrayDeque<>();
-    private boolean isEmitting;
-    private @Nullable Instant activeSince;
+
+    @GuardedBy("this") private final Queue<PeerEvent> changes = new ArrayDeque<>();
+
+    @GuardedBy("this") private boolean isEmitting;
+
+    @GuardedBy("this") private @Nullable Instant activeSince;
 
     /** @param received the number of messages that had arrived by then */
     private record FailedAttempt(long nanos, long received, String error) {}

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.memory;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Supplier;
@@ -16,7 +17,7 @@ public final class ArrayPool<T> {
     private final Supplier<T> factory;
 
     /** Used as a stack, because the most recently used array is the most likely to be in the CPU cache. */
-    private final Deque<T> idle = new ArrayDeque<>();
+    @GuardedBy("this") private final Deque<T> idle = new ArrayDeque<>();
 
     public ArrayPool(int maxIdle, Supplier<T> factory) {
         this.maxIdle = maxIdle;

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.memory;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.util.Invariants;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -24,10 +25,11 @@ public final class DecoderMemory {
 
     private final long poolBytes;
 
-    // Guarded by this.
-    private final Set<Reservation> waiting = new LinkedHashSet<>();
-    private long pooledBytes;
-    private @Nullable Reservation privileged;
+    @GuardedBy("this") private final Set<Reservation> waiting = new LinkedHashSet<>();
+
+    @GuardedBy("this") private long pooledBytes;
+
+    @GuardedBy("this") private @Nullable Reservation privileged;
 
     DecoderMemory(long budgetBytes) {
         this.poolBytes = budgetBytes / 16;
@@ -37,6 +39,7 @@ public final class DecoderMemory {
         return new Reservation(budget, onGranted);
     }
 
+    @GuardedBy("this") @SuppressWarnings("GuardedBy") // Error Prone cannot tell that the stream belongs to this instance.
     private boolean grant(Reservation stream) {
         if (!stream.equals(privileged)) {
             long pooled = pooledBytes - stream.granted + stream.requested;
@@ -60,12 +63,15 @@ public final class DecoderMemory {
         private final MemoryBudget budget;
         private final Runnable onGranted;
 
-        // Guarded by the enclosing instance.
-        private long requested;
-        private long granted;
-        private long charged;
-        private boolean retained;
-        private boolean closed;
+        @GuardedBy("DecoderMemory.this") private long requested;
+
+        @GuardedBy("DecoderMemory.this") private long granted;
+
+        @GuardedBy("DecoderMemory.this") private long charged;
+
+        @GuardedBy("DecoderMemory.this") private boolean retained;
+
+        @GuardedBy("DecoderMemory.this") private boolean closed;
 
         /**
          * Whether this reservation holds or has requested memory. Volatile so that small messages can skip the lock.
@@ -117,7 +123,7 @@ public final class DecoderMemory {
             }
         }
 
-        private void setCharged(long bytes) {
+        @GuardedBy("DecoderMemory.this") private void setCharged(long bytes) {
             assert bytes <= granted && pooledBytes >= 0 && pooledBytes <= poolBytes
                     : Invariants.violation("a stream charges " + bytes + " of " + granted
                             + " granted bytes, and the pool has granted " + pooledBytes + " of " + poolBytes);
@@ -165,7 +171,12 @@ public final class DecoderMemory {
                 retained = false;
                 inUse = false;
                 waiting.remove(this);
-                waiting.removeIf(stream -> grant(stream) && woken.add(stream));
+                for (Reservation stream : waiting) {
+                    if (grant(stream)) {
+                        woken.add(stream);
+                    }
+                }
+                woken.forEach(waiting::remove);
             }
             woken.forEach(stream -> stream.onGranted.run());
         }

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.memory;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
@@ -11,9 +12,11 @@ final class Pressure {
      */
     private static final long MAX_GAP_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private boolean recorded;
-    private long firstNanos;
-    private long lastNanos;
+    @GuardedBy("this") private boolean recorded;
+
+    @GuardedBy("this") private long firstNanos;
+
+    @GuardedBy("this") private long lastNanos;
 
     synchronized void record(long nowNanos) {
         if (!isOngoing(nowNanos)) {
@@ -27,7 +30,7 @@ final class Pressure {
         return Duration.ofNanos(isOngoing(nowNanos) ? Math.max(0, lastNanos - firstNanos) : 0);
     }
 
-    private boolean isOngoing(long nowNanos) {
+    @GuardedBy("this") private boolean isOngoing(long nowNanos) {
         return recorded && nowNanos - lastNanos <= MAX_GAP_NANOS;
     }
 }

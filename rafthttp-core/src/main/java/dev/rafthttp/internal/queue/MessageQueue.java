@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.queue;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -17,9 +18,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,22 +53,28 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     private final int maxFlowMessages;
     private final LongSupplier clock;
     private final BiConsumer<Envelope, DropReason> onDrop;
-    private final FairQueue queue;
-    private final List<Dequeued> inFlight = new ArrayList<>(1);
+
+    @GuardedBy("this") private final FairQueue queue;
+
+    @GuardedBy("this") private final List<Dequeued> inFlight = new ArrayList<>(1);
 
     /** A copy of the queued message count that can be read without the lock. */
     private final AtomicInteger messages = new AtomicInteger();
 
     /** What this queue has charged to the budget, for queued and dequeued messages. */
-    private long chargedBytes;
+    @GuardedBy("this") private long chargedBytes;
 
-    private long losslessBytes;
-    private int pausedSources;
+    @GuardedBy("this") private long losslessBytes;
+
+    @GuardedBy("this") private int pausedSources;
+
     private volatile long progressNanos;
-    private long resets;
-    private boolean registered;
+
+    @GuardedBy("this") private long resets;
+
+    @GuardedBy("this") private boolean registered;
     /** Why new messages are dropped, or null while they are accepted. */
-    private @Nullable DropReason rejection;
+    @GuardedBy("this") private @Nullable DropReason rejection;
 
     /**
      * Creates an empty queue.
@@ -160,13 +167,13 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         return RaftCallback.ACCEPTED;
     }
 
-    private boolean isFull(Flow flow, QueuedMessage message) {
+    @GuardedBy("this") private boolean isFull(Flow flow, QueuedMessage message) {
         boolean isMemoryShort = !message.droppable && losslessBytes + message.bytes > budget.maxBytes() / 8;
         long window = isMemoryShort ? MIN_WINDOW_BYTES : Math.min(WINDOW_BYTES, budget.maxBytes() / 8);
         return flow.messages() >= maxFlowMessages || flow.bytes() + message.bytes > window;
     }
 
-    private void added(QueuedMessage message) {
+    @GuardedBy("this") private void added(QueuedMessage message) {
         if (!registered) {
             // Register with the budget only on first use, so that a queue that is never used does not have to be closed
             // to unregister it.
@@ -182,7 +189,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     }
 
     /** Charges the budget, after a change of the queue or of the dequeued messages. Negative bytes are released. */
-    private void charge(long bytes) {
+    @GuardedBy("this") private void charge(long bytes) {
         budget.charge(bytes);
         chargedBytes += bytes;
         assert chargedBytes == heldBytes() && losslessBytes >= 0 && pausedSources >= 0
@@ -190,7 +197,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
                         + losslessBytes + " lossless, " + pausedSources + " paused sources)");
     }
 
-    private long heldBytes() {
+    @GuardedBy("this") private long heldBytes() {
         long bytes = queue.bytes();
         for (Dequeued dequeued : inFlight) {
             bytes += dequeued.bytes;
@@ -207,7 +214,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
      * Updates the counters for messages that were removed from the queue, and returns the number of bytes charged for
      * them.
      */
-    private long removed(List<QueuedMessage> removed) {
+    @GuardedBy("this") private long removed(List<QueuedMessage> removed) {
         long bytes = 0;
         for (QueuedMessage message : removed) {
             bytes += message.bytes;
@@ -251,7 +258,9 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         private final @Nullable Consumer<Throwable> abort;
         private final List<CompletableFuture<Void>> backpressure = new ArrayList<>();
         private List<QueuedMessage> messages = new ArrayList<>();
+
         private long bytes;
+
         private int count;
         private long size;
 
@@ -323,7 +332,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
 
     @Override
     public void dropQueued(long bytes) {
-        report(remove(() -> queue.drop(bytes, budget.urgentBytesPerQueue())), DropReason.MEMORY_LIMIT, null);
+        report(remove(all -> all.drop(bytes, budget.urgentBytesPerQueue())), DropReason.MEMORY_LIMIT, null);
     }
 
     @Override
@@ -354,7 +363,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         synchronized (this) {
             resets++;
         }
-        report(remove(queue::drain), reason, null);
+        report(remove(FairQueue::drain), reason, null);
     }
 
     /**
@@ -366,7 +375,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         synchronized (this) {
             resets++;
         }
-        List<QueuedMessage> removed = remove(queue::drain);
+        List<QueuedMessage> removed = remove(FairQueue::drain);
         removed.forEach(message -> dropped.accept(message.envelope()));
         return () -> removed.forEach(message -> resumeSource(message, null));
     }
@@ -384,11 +393,11 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     public void close(@Nullable Throwable failure) {
         reject(DropReason.CLOSED);
         budget.unregister(this);
-        report(remove(queue::drain), DropReason.CLOSED, failure);
+        report(remove(FairQueue::drain), DropReason.CLOSED, failure);
     }
 
-    private synchronized List<QueuedMessage> remove(Supplier<List<QueuedMessage>> selection) {
-        List<QueuedMessage> dropped = selection.get();
+    private synchronized List<QueuedMessage> remove(Function<FairQueue, List<QueuedMessage>> selection) {
+        List<QueuedMessage> dropped = selection.apply(queue);
         dropped.forEach(message -> message.dropped = true);
         charge(-removed(dropped));
         return dropped;

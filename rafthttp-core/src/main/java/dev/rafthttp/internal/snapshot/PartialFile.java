@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.snapshot;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.internal.util.Buffers;
 import java.io.Closeable;
@@ -32,7 +33,7 @@ final class PartialFile implements Closeable {
      * The first sync failure, which is kept because the operating system reports a failed writeback only once. Guarded
      * by this.
      */
-    private @Nullable IOException syncFailure;
+    @GuardedBy("this") private @Nullable IOException syncFailure;
 
     /** Opens or creates a file that only its owner can read. Call {@link #load} next. */
     PartialFile(Path path) throws IOException {

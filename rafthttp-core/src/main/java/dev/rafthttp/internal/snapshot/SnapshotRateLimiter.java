@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.snapshot;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.util.Clock;
@@ -24,10 +25,11 @@ public final class SnapshotRateLimiter {
     private static final long LONG_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private final Clock clock;
-    private long bytesPerSecond;
+
+    @GuardedBy("this") private long bytesPerSecond;
 
     /** The time until which bandwidth has been reserved. */
-    private long usedUntilNanos;
+    @GuardedBy("this") private long usedUntilNanos;
 
     /** The permission to send a number of bytes after a delay. */
     record Permit(int bytes, long delayNanos) {}

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.snapshot;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
@@ -53,18 +54,18 @@ public final class SnapshotSender {
      * entry is added before the limits are checked, because the check calls listeners and therefore cannot run while
      * the lock is held.
      */
-    private final List<Long> reserved = new ArrayList<>();
+    @GuardedBy("reserved") private final List<Long> reserved = new ArrayList<>();
 
     /**
      * The running transfers by group. Each group has one at a time, so that it cannot occupy all of the peer's slots.
      * The map's monitor also guards {@link #queued} and {@link #waiting}.
      */
-    private final Map<Long, Job> running = new HashMap<>();
+    @GuardedBy("running") private final Map<Long, Job> running = new HashMap<>();
 
-    private final Set<Job> queued = new LinkedHashSet<>();
+    @GuardedBy("running") private final Set<Job> queued = new LinkedHashSet<>();
 
     /** The snapshots that the peer's node holds. */
-    private final Map<FileSnapshotStore.Key, Job> waiting = new HashMap<>();
+    @GuardedBy("running") private final Map<FileSnapshotStore.Key, Job> waiting = new HashMap<>();
 
     public SnapshotSender(PeerEnvironment environment, Peer peer, SnapshotRateLimiter rate, SnapshotClient client) {
         this.environment = environment;
@@ -123,6 +124,7 @@ public final class SnapshotSender {
         return Math.max(1, Math.min(environment.config().capacities().concurrentSnapshots(), affordable));
     }
 
+    @SuppressWarnings("GuardedBy") // The stream runs with the lock held.
     private void startNext() {
         Optional<Job> next;
         synchronized (running) {
@@ -196,9 +198,9 @@ public final class SnapshotSender {
         private final @Nullable Incarnation addressee = peer.identity().incarnation();
         private final CompletableFuture<Boolean> outcome = new CompletableFuture<>();
 
-        // Guarded by this.
-        private @Nullable SnapshotTransfer transfer;
-        private @Nullable RaftTransportException endCause;
+        @GuardedBy("this") private @Nullable SnapshotTransfer transfer;
+
+        @GuardedBy("this") private @Nullable RaftTransportException endCause;
 
         Job(Message message, SnapshotSource source, boolean inline, Runnable onWaiting, SnapshotDelivery delivery) {
             SnapshotMetadata metadata = message.getSnapshot().getMetadata();

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.snapshot;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.RejectionReason;
@@ -56,8 +57,7 @@ public final class StagingDirectory {
 
     private final SnapshotReceiver receiver;
 
-    // Guarded by this.
-    private final Set<Path> inUse = new HashSet<>();
+    @GuardedBy("this") private final Set<Path> inUse = new HashSet<>();
 
     private record Unused(Path path, long sender, long group, long index, long bytes, Instant modified) {}
 

@@ -1,11 +1,13 @@
 package dev.rafthttp.internal.stats;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.Arrays;
 
 /** Computes quantiles over the most recent durations. Thread-safe. */
 public final class DurationWindow {
-    private final long[] nanos;
-    private long recorded;
+    @GuardedBy("this") private final long[] nanos;
+
+    @GuardedBy("this") private long recorded;
 
     /** @param kept the window size */
     public DurationWindow(int kept) {

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.stats;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Direction;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotProgress.RetryReason;
@@ -30,22 +31,28 @@ public final class SnapshotMeter {
     private final Set<SnapshotMeter> meters;
     private final InternalListener events;
     private final long startNanos;
-    private final Map<RetryReason, Integer> retries = new EnumMap<>(RetryReason.class);
 
-    private State state;
-    private long bytes;
-    private long totalBytes = -1;
-    private @Nullable String lastError;
-    private long reportedNanos;
+    @GuardedBy("this") private final Map<RetryReason, Integer> retries = new EnumMap<>(RetryReason.class);
+
+    @GuardedBy("this") private State state;
+
+    @GuardedBy("this") private long bytes;
+
+    @GuardedBy("this") private long totalBytes = -1;
+
+    @GuardedBy("this") private @Nullable String lastError;
+
+    @GuardedBy("this") private long reportedNanos;
 
     /**
      * The byte count from which the transfer rate is computed. Excludes bytes that were already stored when the
      * transfer resumed.
      */
-    private long transferred;
+    @GuardedBy("this") private long transferred;
 
-    private Sample older;
-    private Sample newer;
+    @GuardedBy("this") private Sample older;
+
+    @GuardedBy("this") private Sample newer;
 
     private record Sample(long nanos, long transferred) {}
 

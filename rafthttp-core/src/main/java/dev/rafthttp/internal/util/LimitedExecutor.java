@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.util;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;
@@ -14,9 +15,12 @@ public final class LimitedExecutor implements Executor {
 
     private final Executor executor;
     private final int maxThreads;
-    private final Queue<Runnable> waiting = new ArrayDeque<>();
+
+    @GuardedBy("this") private final Queue<Runnable> waiting = new ArrayDeque<>();
+
     private final Runnable worker = this::work;
-    private int threads;
+
+    @GuardedBy("this") private int threads;
 
     /**
      * Creates an executor whose queue is unbounded.

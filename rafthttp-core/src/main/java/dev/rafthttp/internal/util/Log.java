@@ -11,7 +11,7 @@ import org.slf4j.event.Level;
 public final class Log {
     private Log() {}
 
-    /** @param format an SLF4J format string. A trailing {@link Throwable} argument is logged as the cause */
+    /** Logs with an SLF4J format string. A trailing {@link Throwable} argument is logged as the cause. */
     public static void at(Level level, Logger log, String format, @Nullable Object... arguments) {
         switch (level) {
             case ERROR -> log.error(format, arguments);

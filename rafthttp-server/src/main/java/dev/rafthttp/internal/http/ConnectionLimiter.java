@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.http;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.util.RateLimitedLogger;
@@ -77,13 +78,18 @@ public final class ConnectionLimiter implements Connection.Listener {
     private final Map<Reason, LongAdder> counts = new EnumMap<>(Reason.class);
     private final RateLimitedLogger log;
 
-    // Guarded by this. The sets of unauthenticated connections are in LRU order.
-    private final Map<EndPoint, TrackedConnection> all = new HashMap<>();
-    private final Set<TrackedConnection> unauthenticated = new LinkedHashSet<>();
-    private final Map<ClientAddress, Set<TrackedConnection>> unauthenticatedByAddress = new HashMap<>();
-    private final Map<Object, Set<TrackedConnection>> byOwner = new HashMap<>();
-    private boolean isTicking;
-    private @Nullable Scheduler scheduler;
+    // The sets of unauthenticated connections are in LRU order.
+    @GuardedBy("this") private final Map<EndPoint, TrackedConnection> all = new HashMap<>();
+
+    @GuardedBy("this") private final Set<TrackedConnection> unauthenticated = new LinkedHashSet<>();
+
+    @GuardedBy("this") private final Map<ClientAddress, Set<TrackedConnection>> unauthenticatedByAddress = new HashMap<>();
+
+    @GuardedBy("this") private final Map<Object, Set<TrackedConnection>> byOwner = new HashMap<>();
+
+    @GuardedBy("this") private boolean isTicking;
+
+    @GuardedBy("this") private @Nullable Scheduler scheduler;
 
     /** The reason for closing a connection. */
     enum Reason {
@@ -225,7 +231,8 @@ public final class ConnectionLimiter implements Connection.Listener {
     }
 
     /** Spares members' addresses, unless they hold so many connections that a new address would evict only itself. */
-    private TrackedConnection oldestOfBusiestAddress() {
+    @SuppressWarnings("GuardedBy") // The stream runs with the lock held.
+    @GuardedBy("this") private TrackedConnection oldestOfBusiestAddress() {
         long unknown = unauthenticated.stream()
                 .filter(each -> !each.address.isMember())
                 .count();

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.http;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CancellationException;
@@ -24,10 +25,11 @@ public final class ConnectionWatch implements Callback {
     private final EndPoint connection;
     private final Runnable onDisconnect;
 
-    // Guarded by this.
-    private long idleMillis;
-    private boolean started;
-    private boolean stopped;
+    @GuardedBy("this") private long idleMillis;
+
+    @GuardedBy("this") private boolean started;
+
+    @GuardedBy("this") private boolean stopped;
 
     /** @param onDisconnect called once when the client closes the connection; must not block */
     public ConnectionWatch(EndPoint connection, Runnable onDisconnect) {

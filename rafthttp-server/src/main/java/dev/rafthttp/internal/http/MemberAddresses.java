@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.http;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -31,10 +32,11 @@ public final class MemberAddresses {
     private final LongSupplier nanoTime;
 
     /** When each address last presented a certificate, oldest first. */
-    private final Map<InetAddress, Long> certified = new LinkedHashMap<>();
+    @GuardedBy("this") private final Map<InetAddress, Long> certified = new LinkedHashMap<>();
 
-    private Set<InetAddress> ofPeers = Set.of();
-    private long nextRefreshNanos;
+    @GuardedBy("this") private Set<InetAddress> ofPeers = Set.of();
+
+    @GuardedBy("this") private long nextRefreshNanos;
 
     /** @param peerAddresses returns the addresses of the peers' URLs without blocking */
     public MemberAddresses(Supplier<Set<InetAddress>> peerAddresses, LongSupplier nanoTime) {

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.http;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -53,10 +54,11 @@ public final class UnauthenticatedExecutor {
     private final Semaphore opening = new Semaphore(MAX_OPENING);
 
     /** The non-empty queues, starting with the one that has waited longest. */
-    private final Map<QueueKey, Deque<Task>> queues = new LinkedHashMap<>();
+    @GuardedBy("this") private final Map<QueueKey, Deque<Task>> queues = new LinkedHashMap<>();
 
-    private int threads;
-    private long totalTurns;
+    @GuardedBy("this") private int threads;
+
+    @GuardedBy("this") private long totalTurns;
 
     /** How far a connection has got. */
     private enum Stage {
@@ -145,7 +147,7 @@ public final class UnauthenticatedExecutor {
         return true;
     }
 
-    private Deque<Task> queue(ClientAddress address, Stage stage) {
+    @GuardedBy("this") private Deque<Task> queue(ClientAddress address, Stage stage) {
         return queues.computeIfAbsent(new QueueKey(address, stage), any -> new ArrayDeque<>());
     }
 

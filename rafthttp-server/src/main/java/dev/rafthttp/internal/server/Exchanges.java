@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.server;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.http.AcceptedEndPoint;
 import jakarta.servlet.AsyncContext;
@@ -120,7 +121,7 @@ final class Exchanges {
      * recycles it.
      */
     private static final class StreamReset implements Runnable {
-        private @Nullable ServletContextRequest request;
+        @GuardedBy("this") private @Nullable ServletContextRequest request;
 
         StreamReset(ServletContextRequest request) {
             this.request = request;

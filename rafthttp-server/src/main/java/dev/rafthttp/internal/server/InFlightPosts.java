@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.server;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.LogText;
@@ -18,8 +19,7 @@ import org.slf4j.LoggerFactory;
 final class InFlightPosts extends Handler.Wrapper {
     private static final Logger LOG = LoggerFactory.getLogger(InFlightPosts.class);
 
-    /** Guarded by this. */
-    private int count;
+    @GuardedBy("this") private int count;
 
     InFlightPosts(Handler handler) {
         super(handler);

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.server;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.http.MemberAddresses;
@@ -55,8 +56,10 @@ public final class RaftHttpServer implements AutoCloseable {
     private final PeerConnectors connectors;
     private final InFlightPosts inFlightPosts;
     private volatile @Nullable Server jetty;
-    private List<URI> bound = List.of();
-    private List<URI> urls = List.of();
+
+    @GuardedBy("this") private List<URI> bound = List.of();
+
+    @GuardedBy("this") private List<URI> urls = List.of();
 
     /**
      * Creates an unbound server.

@@ -1,5 +1,6 @@
 package dev.rafthttp.relay.discovery;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
@@ -67,9 +68,9 @@ public final class MemberListClient implements AutoCloseable {
     private final SystemScheduler timer;
 
     /** The HTTP clients, which are created lazily. This map and {@link #closed} are guarded by this object's lock. */
-    private final Map<ClientKey, HttpClient> clients = new HashMap<>();
+    @GuardedBy("this") private final Map<ClientKey, HttpClient> clients = new HashMap<>();
 
-    private boolean closed;
+    @GuardedBy("this") private boolean closed;
 
     /** @param isBound whether the certificate must identify a specific member in addition to the host */
     private record ClientKey(boolean isBound, Optional<URI> forwardProxy) {}

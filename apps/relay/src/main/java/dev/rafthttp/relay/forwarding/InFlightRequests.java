@@ -1,5 +1,6 @@
 package dev.rafthttp.relay.forwarding;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -14,8 +15,8 @@ import org.eclipse.jetty.client.Request;
 final class InFlightRequests {
     private final long limit;
 
-    /** The in-flight requests, oldest first. Guarded by this. */
-    private final Set<Request> requests = new LinkedHashSet<>();
+    /** The in-flight requests, oldest first. */
+    @GuardedBy("this") private final Set<Request> requests = new LinkedHashSet<>();
 
     InFlightRequests(long limit) {
         this.limit = limit;

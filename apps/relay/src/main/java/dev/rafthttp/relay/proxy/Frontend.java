@@ -1,5 +1,6 @@
 package dev.rafthttp.relay.proxy;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.http.FieldLimit;
@@ -50,7 +51,8 @@ final class Frontend implements AutoCloseable {
     private final Duration grace;
     private final PeerConnectors peers;
     private final MemberGuard guard;
-    private final Map<URI, NetworkConnector> connectors = new LinkedHashMap<>();
+
+    @GuardedBy("this") private final Map<URI, NetworkConnector> connectors = new LinkedHashMap<>();
 
     /**
      * @param threads the shared threads, whose lifecycle the caller manages
@@ -202,7 +204,7 @@ final class Frontend implements AutoCloseable {
         stop();
     }
 
-    private void stop() {
+    @GuardedBy("this") private void stop() {
         try {
             jetty.stop();
         } catch (Exception e) {

@@ -1,5 +1,6 @@
 package dev.rafthttp.relay.proxy;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import java.net.URI;
 import java.util.HashMap;
@@ -49,7 +50,9 @@ public final class TargetVerifier {
     private final Function<RelayMember, CompletableFuture<Verdict>> probe;
     private final boolean probesFirst;
     private final LongSupplier clock;
-    private final Map<MemberId, Check> latest = new HashMap<>();
+
+    @GuardedBy("this") private final Map<MemberId, Check> latest = new HashMap<>();
+
     private final Map<MemberId, Check> mismatches = new ConcurrentHashMap<>();
 
     /**

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar.events;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.diagnosis.Diagnosis;
@@ -65,9 +66,10 @@ public final class SendFailures implements TransportListener {
     private final class History implements PeerListener {
         private final MemberId peer;
 
-        // Guarded by this. Snapshot failures are keyed by group, oldest first.
-        private final Map<Long, Streak> snapshots = new LinkedHashMap<>();
-        private @Nullable Streak overflows;
+        // Snapshot failures are keyed by group, oldest first.
+        @GuardedBy("this") private final Map<Long, Streak> snapshots = new LinkedHashMap<>();
+
+        @GuardedBy("this") private @Nullable Streak overflows;
 
         History(MemberId peer) {
             this.peer = peer;
@@ -112,7 +114,7 @@ public final class SendFailures implements TransportListener {
          * Removes expired snapshot failures. If this peer has more than its share of {@code MAX_SNAPSHOT_FAILURES},
          * also removes its oldest failures.
          */
-        private void prune() {
+        @GuardedBy("this") private void prune() {
             int limit = MAX_SNAPSHOT_FAILURES / Math.max(1, peers.size());
             for (Iterator<Streak> oldest = snapshots.values().iterator();
                     oldest.hasNext() && (isExpired(oldest.next()) || snapshots.size() > limit); ) {

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar.events;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.gson.JsonObject;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
@@ -155,10 +156,11 @@ public final class SnapshotEvents implements TransportListener {
          * The size of the snapshot data in bytes. Unlike the total that the transport reports, this excludes the size
          * of the MsgSnap itself.
          */
-        private OptionalLong total;
+        @GuardedBy("this") private OptionalLong total;
 
-        private SnapshotProgress last;
-        private boolean isDone;
+        @GuardedBy("this") private SnapshotProgress last;
+
+        @GuardedBy("this") private boolean isDone;
 
         private Sending(Envelope snapshot, SnapshotProgress queued) {
             this.snapshot = snapshot;

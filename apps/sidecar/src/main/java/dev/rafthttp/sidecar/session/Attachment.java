@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar.session;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.memory.MemoryBudget;
@@ -42,9 +43,9 @@ public final class Attachment {
 
     private volatile @Nullable Session current;
 
-    // Guarded by this.
-    private @Nullable ToNode draining;
-    private @Nullable Goodbye refusal;
+    @GuardedBy("this") private @Nullable ToNode draining;
+
+    @GuardedBy("this") private @Nullable Goodbye refusal;
 
     /**
      * Counters for messages to the node.

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar.session;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.memory.MemoryBudget;
@@ -21,8 +22,9 @@ final class Losses {
      */
     static final int MAX_PENDING = (int) Math.min(1 << 16, MemoryBudget.HEAP_BYTES >> 13);
 
-    private final Map<Key, Pending> pending = new LinkedHashMap<>();
-    private int groups;
+    @GuardedBy("this") private final Map<Key, Pending> pending = new LinkedHashMap<>();
+
+    @GuardedBy("this") private int groups;
 
     private record Key(long member, DropReason reason) {}
 

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar.session;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.SnapshotSource;
@@ -48,11 +49,14 @@ final class Offers {
     private final Executor disk;
     private final Scheduler scheduler;
 
-    // Guarded by this. The lock is not held while a stage completes.
-    private final Map<Long, Offer> offers = new HashMap<>();
-    private final Set<Offer> unannounced = new LinkedHashSet<>();
-    private long lastId;
-    private boolean closed;
+    // The lock is not held while a stage completes.
+    @GuardedBy("this") private final Map<Long, Offer> offers = new HashMap<>();
+
+    @GuardedBy("this") private final Set<Offer> unannounced = new LinkedHashSet<>();
+
+    @GuardedBy("this") private long lastId;
+
+    @GuardedBy("this") private boolean closed;
 
     /** @param disk reads and closes the data */
     Offers(NodeConnection session, Executor disk, Scheduler scheduler) {

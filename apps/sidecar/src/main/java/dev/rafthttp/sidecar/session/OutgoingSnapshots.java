@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar.session;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.Envelope;
@@ -69,8 +70,8 @@ public final class OutgoingSnapshots {
             "MsgSnap messages from the node",
             MemoryBudget.ofProcess().maxMessageBytes());
 
-    /** The transfers whose connection is open, oldest first. Guarded by this. */
-    private final Set<Transfer> transfers = new LinkedHashSet<>();
+    /** The transfers whose connection is open, oldest first. */
+    @GuardedBy("this") private final Set<Transfer> transfers = new LinkedHashSet<>();
 
     public OutgoingSnapshots(
             TransportInternals transport,

@@ -1,13 +1,15 @@
 package dev.rafthttp.metrics.export;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /** A duration histogram with etcd's exponential buckets (factor 2). Thread-safe. */
 final class Histogram implements Supplier<Reading> {
-    private final NavigableMap<Double, Long> buckets = new TreeMap<>();
-    private double seconds;
+    @GuardedBy("this") private final NavigableMap<Double, Long> buckets = new TreeMap<>();
+
+    @GuardedBy("this") private double seconds;
 
     private Histogram(double firstBound, int finiteBuckets) {
         for (int i = 0; i < finiteBuckets; i++) {

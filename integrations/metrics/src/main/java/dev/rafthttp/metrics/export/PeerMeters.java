@@ -1,5 +1,6 @@
 package dev.rafthttp.metrics.export;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
@@ -42,9 +43,9 @@ final class PeerMeters implements PeerListener {
     private final Histogram snapshotsSent = Histogram.ofSnapshots();
     private final Histogram snapshotsReceived = Histogram.ofSnapshots();
 
-    // Guarded by this.
-    private final Map<Series, Supplier<Reading>> sources = new HashMap<>();
-    private boolean published;
+    @GuardedBy("this") private final Map<Series, Supplier<Reading>> sources = new HashMap<>();
+
+    @GuardedBy("this") private boolean published;
 
     private final ByType sentMessages = new ByType(Metric.SENT_MESSAGES);
     private final ByType sentBytes = new ByType(Metric.SENT_BYTES);

@@ -1,5 +1,6 @@
 package dev.rafthttp.metrics.export;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
@@ -13,8 +14,7 @@ final class TransportMeters implements TransportListener {
     private final LongAdder toUnknown = new LongAdder();
     private final Supplier<Reading> toUnknownSource = () -> Reading.of(toUnknown.doubleValue());
 
-    /** Guarded by this. */
-    private int peers;
+    @GuardedBy("this") private int peers;
 
     TransportMeters(MemberId local, SeriesTable table) {
         this.local = local;

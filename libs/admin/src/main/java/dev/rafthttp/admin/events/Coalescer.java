@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.events;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BinaryOperator;
@@ -20,7 +21,8 @@ public final class Coalescer<S, T> {
     private final long intervalMillis;
     private final BinaryOperator<T> merge;
     private final Listener<S, T> listener;
-    private final Map<S, Tally<T>> tallies = new HashMap<>();
+
+    @GuardedBy("this") private final Map<S, Tally<T>> tallies = new HashMap<>();
 
     private static final class Tally<T> {
         private long total;

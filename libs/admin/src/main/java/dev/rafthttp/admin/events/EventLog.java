@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.events;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.gson.JsonObject;
 import dev.rafthttp.admin.json.Documents;
 import java.security.SecureRandom;
@@ -42,10 +43,11 @@ public final class EventLog {
 
     private final Instant started = Instant.now();
 
-    // The next three fields are guarded by this.
-    private final List<Buffer> buffers = new ArrayList<>();
-    private Position end = Position.START;
-    private final Map<String, Event> announced = new LinkedHashMap<>();
+    @GuardedBy("this") private final List<Buffer> buffers = new ArrayList<>();
+
+    @GuardedBy("this") private Position end = Position.START;
+
+    @GuardedBy("this") private final Map<String, Event> announced = new LinkedHashMap<>();
 
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 

@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.faults;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Lane;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.memory.MemoryBudget;
@@ -40,8 +41,8 @@ final class ActiveRule {
          */
         private final SplittableRandom random;
 
-        /** Earliest time at which the throttle allows the next message. Guarded by this. */
-        private long freeNanos = System.nanoTime();
+        /** Earliest time at which the throttle allows the next message. */
+        @GuardedBy("this") private long freeNanos = System.nanoTime();
 
         DirectionState(long seed) {
             random = new SplittableRandom(seed);

@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.nemesis;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.raftpb.Entry;
@@ -31,21 +32,29 @@ final class ClusterView {
     private static final int MAX_CAPTURED = 64;
 
     private final RunClock clock;
-    private long group = -1;
-    private long elections;
-    private long commits;
-    private long highestCommit;
-    private long misnumberedAppends;
-    private @Nullable Leadership current;
+
+    @GuardedBy("this") private long group = -1;
+
+    @GuardedBy("this") private long elections;
+
+    @GuardedBy("this") private long commits;
+
+    @GuardedBy("this") private long highestCommit;
+
+    @GuardedBy("this") private long misnumberedAppends;
+
+    @GuardedBy("this") private @Nullable Leadership current;
 
     /** The leaders of the highest term. openraft can have several, of which only the last gets responses. */
-    private final Map<MemberId, Leadership> leaders = new HashMap<>();
+    @GuardedBy("this") private final Map<MemberId, Leadership> leaders = new HashMap<>();
 
-    private final Map<MemberId, Campaign> campaigns = new HashMap<>();
-    private final Map<MemberId, Long> lastSeenNanos = new TreeMap<>();
+    @GuardedBy("this") private final Map<MemberId, Campaign> campaigns = new HashMap<>();
 
-    private final Deque<RoutedMessage> captured = new ArrayDeque<>();
-    private Predicate<RoutedMessage> isCaptured = any -> false;
+    @GuardedBy("this") private final Map<MemberId, Long> lastSeenNanos = new TreeMap<>();
+
+    @GuardedBy("this") private final Deque<RoutedMessage> captured = new ArrayDeque<>();
+
+    @GuardedBy("this") private Predicate<RoutedMessage> isCaptured = any -> false;
 
     /**
      * The state of a leader. Only entries that the safety checker can read count.
@@ -142,7 +151,7 @@ final class ClusterView {
     }
 
     /** Returns false if there are too many members. */
-    private boolean markSeen(MemberId member) {
+    @GuardedBy("this") private boolean markSeen(MemberId member) {
         if (lastSeenNanos.size() >= MAX_MEMBERS && !lastSeenNanos.containsKey(member)) {
             return false;
         }
@@ -150,7 +159,7 @@ final class ClusterView {
         return true;
     }
 
-    private void fromLeader(MemberId from, MemberId to, Message message) {
+    @GuardedBy("this") private void fromLeader(MemberId from, MemberId to, Message message) {
         long term = message.getTerm();
         if (SafetyChecker.isUnchecked(message) || !markSeen(from) || !markSeen(to)) {
             return;
@@ -189,7 +198,7 @@ final class ClusterView {
         }
     }
 
-    private void fromFollower(MemberId from, MemberId to, Message message) {
+    @GuardedBy("this") private void fromFollower(MemberId from, MemberId to, Message message) {
         Leadership leader = leaders.get(to);
         if (leader == null || !markSeen(from)) {
             return;
@@ -231,6 +240,7 @@ final class ClusterView {
     }
 
     /** Returns the latest campaign since {@link #forgetActivity} of each of these members that has had one. */
+    @SuppressWarnings("GuardedBy") // The stream runs with the lock held.
     synchronized List<Campaign> campaignsOf(List<MemberId> members) {
         return members.stream()
                 .filter(campaigns::containsKey)

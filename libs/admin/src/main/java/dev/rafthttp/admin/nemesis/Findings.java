@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.nemesis;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.safety.SafetyProperty;
 import dev.rafthttp.safety.SafetyViolation;
 import java.util.EnumSet;
@@ -14,10 +15,11 @@ import java.util.Set;
  */
 final class Findings {
     /** In the order of detection. One per property suffices, and many of an ignored one cannot displace it. */
-    private final Map<SafetyProperty, SafetyViolation> firstByProperty = new LinkedHashMap<>();
+    @GuardedBy("this") private final Map<SafetyProperty, SafetyViolation> firstByProperty = new LinkedHashMap<>();
 
-    private final Set<SafetyViolation> reported = new HashSet<>();
-    private final Set<SafetyProperty> ignored = EnumSet.noneOf(SafetyProperty.class);
+    @GuardedBy("this") private final Set<SafetyViolation> reported = new HashSet<>();
+
+    @GuardedBy("this") private final Set<SafetyProperty> ignored = EnumSet.noneOf(SafetyProperty.class);
 
     synchronized void add(SafetyViolation violation) {
         firstByProperty.putIfAbsent(violation.property(), violation);
@@ -37,6 +39,7 @@ final class Findings {
     }
 
     /** Returns the earliest violation, which usually causes the later ones. */
+    @SuppressWarnings("GuardedBy") // The stream runs with the lock held.
     synchronized Optional<SafetyViolation> first() {
         return firstByProperty.values().stream()
                 .filter(each -> !ignored.contains(each.property()))

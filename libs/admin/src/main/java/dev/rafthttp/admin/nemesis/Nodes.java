@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.nemesis;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.safety.HistoryChecker.Start;
 import java.util.List;
@@ -9,7 +10,7 @@ import java.util.TreeMap;
 
 /** Tracks whose node is running, and which stops the test has announced. Thread-safe. */
 final class Nodes {
-    private final Map<MemberId, Node> nodes = new TreeMap<>();
+    @GuardedBy("this") private final Map<MemberId, Node> nodes = new TreeMap<>();
 
     private static final class Node {
         boolean isRunning;
@@ -89,7 +90,7 @@ final class Nodes {
         return node(member).reconnects;
     }
 
-    private Node node(MemberId member) {
+    private synchronized Node node(MemberId member) {
         return nodes.computeIfAbsent(member, any -> new Node());
     }
 }

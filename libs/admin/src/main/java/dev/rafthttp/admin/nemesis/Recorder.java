@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.nemesis;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.admin.faults.FaultAction;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.safety.SafetyWatch;
@@ -17,8 +18,7 @@ final class Recorder {
     private final Findings findings;
     private volatile boolean isStarted;
 
-    /** Guarded by this. */
-    private long eventsAfterViolation;
+    @GuardedBy("this") private long eventsAfterViolation;
 
     Recorder(Trace trace, SafetyWatch safety, Findings findings) {
         this.trace = trace;

@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.nemesis;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.internal.http.ConnectionWatch;
@@ -33,9 +34,9 @@ final class RemoteRun implements NodeControl {
 
     private final BlockingQueue<Result> results = new LinkedBlockingQueue<>();
 
-    // Guarded by this.
-    private @Nullable Pending pending;
-    private boolean awaitsResult;
+    @GuardedBy("this") private @Nullable Pending pending;
+
+    @GuardedBy("this") private boolean awaitsResult;
 
     private record Pending(Response response, Callback callback, ConnectionWatch watch) {}
 
@@ -83,7 +84,7 @@ final class RemoteRun implements NodeControl {
         thread.interrupt();
     }
 
-    private void hold(Request request, Response response, Callback callback) {
+    @GuardedBy("this") private void hold(Request request, Response response, Callback callback) {
         ConnectionWatch watch = new ConnectionWatch(
                 request.getConnectionMetaData().getConnection().getEndPoint(), this::cancel);
         // The watch consumes inbound bytes, so the connection cannot be reused.

@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.nemesis;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.trace.Diagram;
 import dev.rafthttp.admin.trace.TraceRecord;
@@ -39,18 +40,21 @@ final class Trace {
     private static final int ITEM_BYTES = 112;
 
     private final long maxBytes;
-    private final Queue<Item> items = new ArrayDeque<>();
-    private long bytes;
-    private boolean isInStep;
+
+    @GuardedBy("this") private final Queue<Item> items = new ArrayDeque<>();
+
+    @GuardedBy("this") private long bytes;
+
+    @GuardedBy("this") private boolean isInStep;
 
     /** The number of events up to the newest one, including those that were evicted or skipped. */
-    private long recorded;
+    @GuardedBy("this") private long recorded;
 
     /** The number of events that were skipped since then. */
-    private long skipped;
+    @GuardedBy("this") private long skipped;
 
     /** The beginning of the step that was in progress at the oldest event. */
-    private Optional<StepChange> initialStep = Optional.empty();
+    @GuardedBy("this") private Optional<StepChange> initialStep = Optional.empty();
 
     private sealed interface Item {
         long bytes();
@@ -122,7 +126,7 @@ final class Trace {
         shrinkTo(maxBytes);
     }
 
-    private void shrinkTo(long limit) {
+    @GuardedBy("this") private void shrinkTo(long limit) {
         while (bytes > limit) {
             Item oldest = items.remove();
             bytes -= oldest.bytes();

@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.raft;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Direction;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
@@ -41,11 +42,14 @@ final class Links {
 
     private final Optional<MemberId> self;
     private final LongSupplier clock;
-    private final List<Link> links = new ArrayList<>();
-    private final Map<MemberId, Long> lastSeenAt = new HashMap<>();
+
+    @GuardedBy("this") private final List<Link> links = new ArrayList<>();
+
+    @GuardedBy("this") private final Map<MemberId, Long> lastSeenAt = new HashMap<>();
+
     private final Outages outages = new Outages();
 
-    private BiConsumer<MemberId, Boolean> reachability = (member, isReachable) -> {};
+    @GuardedBy("this") private BiConsumer<MemberId, Boolean> reachability = (member, isReachable) -> {};
 
     /** A snapshot of the known members and their reachability. */
     record View(Set<MemberId> members, Set<MemberId> unreachable) {
@@ -133,7 +137,7 @@ final class Links {
         return new View(inbound.keySet(), unreachable);
     }
 
-    private boolean isReachable(MemberId member, List<Link> to, long now) {
+    @GuardedBy("this") private boolean isReachable(MemberId member, List<Link> to, long now) {
         Long lastSeen = lastSeenAt.get(member);
         return to.stream().anyMatch(link -> link.isUp)
                 || (lastSeen != null && now - lastSeen < LIVENESS_TIMEOUT)
@@ -155,11 +159,15 @@ final class Links {
 
         private final MemberId from;
         private final MemberId to;
-        private final Set<StreamType> inbound = EnumSet.noneOf(StreamType.class);
+
+        @GuardedBy("Links.this") private final Set<StreamType> inbound = EnumSet.noneOf(StreamType.class);
+
+        // Guarded by the enclosing instance, which Error Prone cannot check from outside this class.
         private boolean isActive;
         private boolean isUp;
         private boolean hasBeenUp;
         private boolean hasFailedDial;
+
         private @Nullable String failure;
 
         Link(MemberId from, MemberId to) {
@@ -240,7 +248,7 @@ final class Links {
             }
         }
 
-        private void reached() {
+        @GuardedBy("Links.this") private void reached() {
             failure = null;
             hasFailedDial = false;
         }
@@ -249,7 +257,7 @@ final class Links {
          * Recomputes the link state. Outbound streams are not considered: in etcd's dialect, they remain attached to a
          * dead peer until a write fails, whereas inbound streams close immediately.
          */
-        private void update() {
+        @GuardedBy("Links.this") private void update() {
             boolean wasUp = isUp;
             isUp = isActive && (!inbound.isEmpty() || !hasFailedDial);
             if (isUp != wasUp) {

@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.raft;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import java.time.Instant;
 import java.util.Optional;
@@ -17,13 +18,20 @@ final class ObservedElection {
     private final Instant started = Instant.now();
     private final Optional<MemberId> previousLeader;
     private final Optional<Double> silentSeconds;
-    private @Nullable MemberId initiator;
-    private boolean transfer;
-    private long campaigns;
-    private long term;
-    private @Nullable MemberId winner;
-    private @Nullable Instant ended;
-    private String outcome = "open";
+
+    @GuardedBy("this") private @Nullable MemberId initiator;
+
+    @GuardedBy("this") private boolean transfer;
+
+    @GuardedBy("this") private long campaigns;
+
+    @GuardedBy("this") private long term;
+
+    @GuardedBy("this") private @Nullable MemberId winner;
+
+    @GuardedBy("this") private @Nullable Instant ended;
+
+    @GuardedBy("this") private String outcome = "open";
 
     /** @param silentNanos the time since the previous leader's last message */
     ObservedElection(long group, @Nullable MemberId previousLeader, long silentNanos) {

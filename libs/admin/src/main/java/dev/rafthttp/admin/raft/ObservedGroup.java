@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.raft;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.raft.RaftStatus.Follower;
@@ -59,30 +60,41 @@ final class ObservedGroup {
      */
     private final Semaphore followerQuota;
 
-    private long seenAt;
-    private boolean expired;
+    @GuardedBy("this") private long seenAt;
 
-    private @Nullable MemberId leader;
-    private long leaderTerm;
-    private long leaderSeenAt;
-    private boolean steppedDown;
-    private Progress[] followers = NO_FOLLOWERS;
+    @GuardedBy("this") private boolean expired;
 
-    private long commit;
-    private long committedAt;
-    private long olderCommit;
-    private long olderCommitAt;
-    private long newerCommit;
-    private long newerCommitAt;
+    @GuardedBy("this") private @Nullable MemberId leader;
+
+    @GuardedBy("this") private long leaderTerm;
+
+    @GuardedBy("this") private long leaderSeenAt;
+
+    @GuardedBy("this") private boolean steppedDown;
+
+    @GuardedBy("this") private Progress[] followers = NO_FOLLOWERS;
+
+    @GuardedBy("this") private long commit;
+
+    @GuardedBy("this") private long committedAt;
+
+    @GuardedBy("this") private long olderCommit;
+
+    @GuardedBy("this") private long olderCommitAt;
+
+    @GuardedBy("this") private long newerCommit;
+
+    @GuardedBy("this") private long newerCommitAt;
 
     /** The election in progress, or null. */
-    private @Nullable ObservedElection election;
+    @GuardedBy("this") private @Nullable ObservedElection election;
 
-    private long candidate;
-    private long campaignedAt;
+    @GuardedBy("this") private long candidate;
+
+    @GuardedBy("this") private long campaignedAt;
 
     /** The highest term in the current election, or 0. */
-    private long electionTerm;
+    @GuardedBy("this") private long electionTerm;
 
     /**
      * A snapshot of the group's state.
@@ -154,11 +166,11 @@ final class ObservedGroup {
         }
     }
 
-    private boolean isLeader(long member) {
+    @GuardedBy("this") private boolean isLeader(long member) {
         return leader != null && leader.value() == member;
     }
 
-    private void fromLeader(long from, long to, Message message, long now) {
+    @GuardedBy("this") private void fromLeader(long from, long to, Message message, long now) {
         if (message.getTerm() < leaderTerm || from == to) {
             return;
         }
@@ -183,7 +195,7 @@ final class ObservedGroup {
         }
     }
 
-    private void leaderChanged(MemberId next, long term, long now) {
+    @GuardedBy("this") private void leaderChanged(MemberId next, long term, long now) {
         if (election == null && leader != null) {
             beginElection(now);
         }
@@ -211,7 +223,7 @@ final class ObservedGroup {
     }
 
     /** Marks the current election as failed. Called when the existing leader has kept its leadership. */
-    private void electionFailed() {
+    @GuardedBy("this") private void electionFailed() {
         if (election != null && leader != null) {
             election.end(leader, leaderTerm, false);
             election = null;
@@ -219,7 +231,7 @@ final class ObservedGroup {
         }
     }
 
-    private ObservedElection beginElection(long now) {
+    @GuardedBy("this") private ObservedElection beginElection(long now) {
         if (leader == null) {
             // No leader has been seen yet, so measure the time without a leader from now.
             leaderSeenAt = now;
@@ -229,7 +241,7 @@ final class ObservedGroup {
         return election;
     }
 
-    private void committed(long index, long now) {
+    @GuardedBy("this") private void committed(long index, long now) {
         if (index > commit) {
             if (commit == 0) {
                 olderCommit = newerCommit = index;
@@ -249,7 +261,7 @@ final class ObservedGroup {
         }
     }
 
-    private @Nullable Progress follower(long member) {
+    @GuardedBy("this") private @Nullable Progress follower(long member) {
         for (Progress follower : followers) {
             if (follower.member().value() == member) {
                 return follower;
@@ -262,7 +274,7 @@ final class ObservedGroup {
      * Adds a follower. If the group is full, evicts the follower that has gone longest without a message from the
      * leader. Returns null if the quota is exhausted, or if the group has expired and would never release the permit.
      */
-    private @Nullable Progress addFollower(long member) {
+    @GuardedBy("this") private @Nullable Progress addFollower(long member) {
         if (followers.length == MAX_MEMBERS) {
             Arrays.sort(
                     followers, Comparator.comparingLong(Progress::addressedAt).reversed());
@@ -276,12 +288,12 @@ final class ObservedGroup {
         return added;
     }
 
-    private void retainFollowers(Progress[] retained) {
+    @GuardedBy("this") private void retainFollowers(Progress[] retained) {
         followerQuota.release(followers.length - retained.length);
         followers = retained;
     }
 
-    private void fromFollower(long from, long to, Message message, long now) {
+    @GuardedBy("this") private void fromFollower(long from, long to, Message message, long now) {
         if (message.getTerm() < leaderTerm && now - leaderSeenAt > STALE) {
             // Messages from an older term are arriving and the leader of the newer term is silent. Assume that the
             // group was recreated or restored from a backup.
@@ -307,7 +319,7 @@ final class ObservedGroup {
         follower.committed(commit, committedAt);
     }
 
-    private void fromCandidate(long from, Message message, long now) {
+    @GuardedBy("this") private void fromCandidate(long from, Message message, long now) {
         if (message.getTerm() <= leaderTerm) {
             return;
         }
@@ -352,7 +364,7 @@ final class ObservedGroup {
                 shown);
     }
 
-    private State state(Links.View links, long now) {
+    @GuardedBy("this") private State state(Links.View links, long now) {
         // Use a generous limit, because a randomized election timeout can be up to twice the configured value.
         boolean isCampaigning = election != null && now - campaignedAt < 3 * STALE;
         if (leader == null) {

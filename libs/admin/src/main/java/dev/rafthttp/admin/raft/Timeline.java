@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.raft;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -16,7 +17,8 @@ final class Timeline {
      */
     static final int MAX_ELECTIONS = 32;
 
-    private final Deque<ObservedElection> elections = new ArrayDeque<>();
+    @GuardedBy("this") private final Deque<ObservedElection> elections = new ArrayDeque<>();
+
     private final LongAdder won = new LongAdder();
 
     /** @param silentNanos the time since the previous leader's last message */

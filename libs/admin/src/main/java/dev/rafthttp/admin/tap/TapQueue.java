@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.tap;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.admin.http.PagedResponse;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.memory.MemoryBudget;
@@ -40,15 +41,19 @@ final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
     private final TapLine format;
     private final MemoryBudget budget;
 
-    // Guarded by this. The lock is not held while a line is being encoded.
-    private final ArrayDeque<QueuedMessage> queue = new ArrayDeque<>();
-    private long queuedBytes;
-    private TapLine.@Nullable Pieces line;
-    private long lineBytes;
-    private boolean isEnded;
+    // The lock is not held while a line is being encoded.
+    @GuardedBy("this") private final ArrayDeque<QueuedMessage> queue = new ArrayDeque<>();
+
+    @GuardedBy("this") private long queuedBytes;
+
+    @GuardedBy("this") private TapLine.@Nullable Pieces line;
+
+    @GuardedBy("this") private long lineBytes;
+
+    @GuardedBy("this") private boolean isEnded;
 
     /** Messages dropped since the last enqueued message. */
-    private long missed;
+    @GuardedBy("this") private long missed;
 
     private volatile @Nullable PagedResponse reader;
 

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.client.connector;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -23,9 +24,9 @@ final class AddressOrder {
     private static final int MAX_ADDRESSES = 1024;
 
     /** The sequence number of each address's latest outcome, negated for a failure. Least recently used first. */
-    private final Map<SocketAddress, Long> ranks = new LinkedHashMap<>(16, 0.75f, true);
+    @GuardedBy("this") private final Map<SocketAddress, Long> ranks = new LinkedHashMap<>(16, 0.75f, true);
 
-    private long sequence;
+    @GuardedBy("this") private long sequence;
 
     /** Records the outcome of a request for the address that it is sent to. */
     Request track(Request request) {
@@ -49,6 +50,7 @@ final class AddressOrder {
     }
 
     /** Returns the distinct addresses in dialing order. */
+    @SuppressWarnings("GuardedBy") // The stream runs with the lock held.
     synchronized List<InetSocketAddress> sort(List<InetSocketAddress> resolved) {
         return alternateFamilies(resolved.stream().distinct().toList()).stream()
                 .sorted(Comparator.comparingLong(address -> -ranks.getOrDefault(address, 0L)))

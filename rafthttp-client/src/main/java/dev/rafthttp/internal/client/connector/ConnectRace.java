@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.client.connector;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.net.SocketAddress;
 import java.nio.channels.SelectableChannel;
 import java.time.Duration;
@@ -34,11 +35,16 @@ final class ConnectRace {
     private final Sockets sockets;
 
     private final Queue<SocketAddress> waiting;
-    private final Set<SelectableChannel> connecting = new HashSet<>();
-    private final Map<SocketAddress, Throwable> failures = new HashMap<>();
-    private Scheduler.Task timer = () -> false;
-    private @Nullable SelectableChannel winner;
-    private boolean finished;
+
+    @GuardedBy("this") private final Set<SelectableChannel> connecting = new HashSet<>();
+
+    @GuardedBy("this") private final Map<SocketAddress, Throwable> failures = new HashMap<>();
+
+    @GuardedBy("this") private Scheduler.Task timer = () -> false;
+
+    @GuardedBy("this") private @Nullable SelectableChannel winner;
+
+    @GuardedBy("this") private boolean finished;
 
     /** The I/O of a race. No method may block. */
     interface Sockets {

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.client.connector;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.tls.CertificateCheck;
 import dev.rafthttp.internal.tls.JvmTrust;
 import javax.net.ssl.SSLContext;
@@ -10,7 +11,7 @@ import org.eclipse.jetty.client.Origin;
  * default trust store accounts for a tenth of a relay's startup time, and relays do not need it. Thread-safe.
  */
 final class LazyTls extends AnyHostTls {
-    private boolean initialized;
+    @GuardedBy("this") private boolean initialized;
 
     LazyTls() {
         super(false);

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.client.connector;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.util.Failures;
 import java.net.InetAddress;
@@ -67,8 +68,8 @@ public final class PeerAddresses implements SocketAddressResolver {
     private final Duration lookupTimeout;
     private final Duration fallbackDelay;
 
-    /** Lookup state by host name, least recently used first. Guarded by this. */
-    private final Map<String, Name> names = new LinkedHashMap<>(16, 0.75f, true);
+    /** Lookup state by host name, least recently used first. */
+    @GuardedBy("this") private final Map<String, Name> names = new LinkedHashMap<>(16, 0.75f, true);
 
     /** A blocking DNS lookup. */
     @FunctionalInterface
@@ -130,9 +131,12 @@ public final class PeerAddresses implements SocketAddressResolver {
     /** The cached addresses of one host, and the dials waiting for its current lookup. Guarded by its own monitor. */
     private final class Name {
         private final String host;
-        private List<InetAddress> cached = List.of();
-        private final List<PendingDial> waiting = new ArrayList<>();
-        private boolean lookupInFlight;
+
+        @GuardedBy("this") private List<InetAddress> cached = List.of();
+
+        @GuardedBy("this") private final List<PendingDial> waiting = new ArrayList<>();
+
+        @GuardedBy("this") private boolean lookupInFlight;
 
         Name(String host) {
             this.host = host;

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.peer.common;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.net.PeerUrls;
 import java.net.URI;
 import java.util.List;
@@ -23,14 +24,19 @@ public final class UrlPicker {
     public static final int FALLBACK_FAILURES = 4;
 
     private volatile List<URI> urls;
-    private int index;
-    private List<URI> advertised = List.of();
-    private boolean isConfigurationProven;
-    private int failures;
-    private int fallbacks;
+
+    @GuardedBy("this") private int index;
+
+    @GuardedBy("this") private List<URI> advertised = List.of();
+
+    @GuardedBy("this") private boolean isConfigurationProven;
+
+    @GuardedBy("this") private int failures;
+
+    @GuardedBy("this") private int fallbacks;
 
     /** The advertised URL that is dialed instead of the configured ones, if any. */
-    private @Nullable URI fallback;
+    @GuardedBy("this") private @Nullable URI fallback;
 
     /** @throws IllegalArgumentException if {@code urls} is empty or contains an invalid URL */
     public UrlPicker(List<URI> urls) {
@@ -110,7 +116,7 @@ public final class UrlPicker {
         }
     }
 
-    private void endFallback() {
+    @GuardedBy("this") private void endFallback() {
         fallback = null;
         failures = 0;
     }

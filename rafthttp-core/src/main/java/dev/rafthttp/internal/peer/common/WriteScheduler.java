@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.peer.common;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import java.util.ArrayDeque;
@@ -36,12 +37,15 @@ public final class WriteScheduler {
     private final Executor threads;
     private final Runnable runNext = () -> next().run();
 
-    // Guarded by this.
-    private final Queue<Runnable> urgent = new ArrayDeque<>();
-    private final Queue<Runnable> bulk = new ArrayDeque<>();
-    private int consecutiveUrgent;
-    private int senderWrites;
-    private long lastWriteNanos;
+    @GuardedBy("this") private final Queue<Runnable> urgent = new ArrayDeque<>();
+
+    @GuardedBy("this") private final Queue<Runnable> bulk = new ArrayDeque<>();
+
+    @GuardedBy("this") private int consecutiveUrgent;
+
+    @GuardedBy("this") private int senderWrites;
+
+    @GuardedBy("this") private long lastWriteNanos;
 
     /** @param maxThreads the maximum number of writer threads, at least 1 */
     public WriteScheduler(Executor executor, int maxThreads, Clock clock) {
@@ -75,17 +79,16 @@ public final class WriteScheduler {
 
     /** Schedules a high-priority task for a mailbox that may have heartbeats to write. */
     public void executeUrgent(Runnable turn) {
-        add(urgent, turn);
+        synchronized (this) {
+            urgent.add(turn);
+        }
+        threads.execute(runNext);
     }
 
     /** Schedules a low-priority task for a mailbox that writes log entries. */
     public void executeBulk(Runnable turn) {
-        add(bulk, turn);
-    }
-
-    private void add(Queue<Runnable> turns, Runnable turn) {
         synchronized (this) {
-            turns.add(turn);
+            bulk.add(turn);
         }
         threads.execute(runNext);
     }

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.peer.receive;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.util.Invariants;
 import org.jspecify.annotations.Nullable;
 
@@ -9,8 +10,9 @@ import org.jspecify.annotations.Nullable;
  * closed. Thread-safe.
  */
 final class DeliveryPermit {
-    private @Nullable StreamReceiver holder;
-    private @Nullable StreamReceiver waiter;
+    @GuardedBy("this") private @Nullable StreamReceiver holder;
+
+    @GuardedBy("this") private @Nullable StreamReceiver waiter;
 
     /**
      * Acquires the permit. If that fails, the stream is resumed when the permit is released.

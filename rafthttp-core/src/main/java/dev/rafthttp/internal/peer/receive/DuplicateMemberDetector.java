@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.peer.receive;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.peer.common.Incarnation;
 import java.util.EnumMap;
@@ -29,12 +30,15 @@ public final class DuplicateMemberDetector {
     private final BooleanSupplier isMessageStreamAlive;
 
     /** The process that was last accepted on each lane. */
-    private final Map<StreamType, StreamOrigin> accepted = new EnumMap<>(StreamType.class);
+    @GuardedBy("this") private final Map<StreamType, StreamOrigin> accepted = new EnumMap<>(StreamType.class);
 
-    private @Nullable Incarnation probed;
-    private @Nullable StreamOrigin lastReplaced;
-    private @Nullable StreamOrigin lastReturned;
-    private @Nullable StreamOrigin lastRejected;
+    @GuardedBy("this") private @Nullable Incarnation probed;
+
+    @GuardedBy("this") private @Nullable StreamOrigin lastReplaced;
+
+    @GuardedBy("this") private @Nullable StreamOrigin lastReturned;
+
+    @GuardedBy("this") private @Nullable StreamOrigin lastRejected;
 
     /**
      * @param isOpen whether the stream that the peer dialed on a lane is open
@@ -93,12 +97,12 @@ public final class DuplicateMemberDetector {
         return holder != null && isOpen.test(type) && holder.incarnation() == null;
     }
 
-    private @Nullable StreamOrigin otherHolder(StreamType type, StreamOrigin origin) {
+    @GuardedBy("this") private @Nullable StreamOrigin otherHolder(StreamType type, StreamOrigin origin) {
         StreamOrigin holder = accepted.get(type);
         return holder != null && isOpen.test(type) && !holder.isSameProcessAs(origin) ? holder : null;
     }
 
-    private boolean isProbed(StreamOrigin origin) {
+    @GuardedBy("this") private boolean isProbed(StreamOrigin origin) {
         return probed != null && probed.isSameProcessAs(origin.incarnation());
     }
 }

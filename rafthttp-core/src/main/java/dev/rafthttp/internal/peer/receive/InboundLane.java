@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.peer.receive;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Direction;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.GracefulClose;
@@ -48,7 +49,7 @@ public final class InboundLane {
      * Groups with dropped messages that have not been reported to the peer yet. The set outlives individual streams,
      * and is guarded by its own monitor.
      */
-    private final Set<Long> droppedGroups = new LinkedHashSet<>();
+    @GuardedBy("droppedGroups") private final Set<Long> droppedGroups = new LinkedHashSet<>();
 
     /** The current stream. Volatile because the threads that validate requests also read it. */
     private volatile @Nullable StreamReceiver current;

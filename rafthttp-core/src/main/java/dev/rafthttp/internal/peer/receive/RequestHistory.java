@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.peer.receive;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
@@ -25,7 +26,7 @@ public final class RequestHistory {
     private final IntSupplier peers;
 
     /** In access order, so that the least recently active sender is evicted. */
-    private final Map<Sender, Window> windows = new LinkedHashMap<>(16, 0.75f, true);
+    @GuardedBy("this") private final Map<Sender, Window> windows = new LinkedHashMap<>(16, 0.75f, true);
 
     /** @param peers returns the current number of peers and remotes. Called with the lock held */
     public RequestHistory(IntSupplier peers) {

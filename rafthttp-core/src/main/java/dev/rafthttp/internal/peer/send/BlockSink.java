@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.peer.send;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Lane;
 import dev.rafthttp.internal.codec.BlockEncoder;
 import dev.rafthttp.internal.codec.CompressionPolicy;
@@ -37,9 +38,9 @@ public final class BlockSink implements StreamSink, StreamSink.WriteCompletion {
     private @Nullable WriteCompletion completion;
     private long writeStartNanos;
 
-    // Guarded by this.
-    private boolean isEncoding;
-    private boolean closed;
+    @GuardedBy("this") private boolean isEncoding;
+
+    @GuardedBy("this") private boolean closed;
 
     public BlockSink(StreamSink sink, Extensions extensions, PeerEnvironment environment, PeerStats stats, Lane lane) {
         this.sink = sink;

@@ -202,7 +202,7 @@ public final class StreamWriter {
         mailbox.assertCurrent();
         assert transition.from.contains(state) : Invariants.violation(transition + " is illegal in " + this);
         assert (current != null) == (transition.to == State.ATTACHED || transition.to == State.FINISHING)
-                : Invariants.violation(transition + " with the stream " + current + " in " + this);
+                : Invariants.violation(transition + (current == null ? " without" : " with") + " a stream in " + this);
         LOG.debug(
                 "{} lane to peer {}: {} -> {} ({}, {} queued)",
                 lane.label(),

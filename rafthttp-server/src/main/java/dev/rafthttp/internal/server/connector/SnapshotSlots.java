@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.server.connector;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -24,8 +25,8 @@ public final class SnapshotSlots {
      */
     public static final int PER_SENDER = 8;
 
-    /** The sender of each snapshot in progress. Guarded by this. */
-    private final List<Optional<MemberId>> inUse = new ArrayList<>();
+    /** The sender of each snapshot in progress. */
+    @GuardedBy("this") private final List<Optional<MemberId>> inUse = new ArrayList<>();
 
     /**
      * Acquires a slot, which must be released with {@link #release}.
