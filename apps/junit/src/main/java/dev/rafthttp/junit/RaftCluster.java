@@ -4,9 +4,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.nemesis.NodeControl;
-import dev.rafthttp.sidecar.TestCluster;
+import dev.rafthttp.nemesis.FaultTesting;
+import dev.rafthttp.nemesis.TestCluster;
 import dev.rafthttp.sidecar.WarmUpExchange;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import java.io.IOException;
@@ -143,8 +143,8 @@ public final class RaftCluster extends RaftNetwork implements AutoCloseable {
     }
 
     @Override
-    Instruments instruments() {
-        return sidecars.instruments();
+    FaultTesting testing() {
+        return sidecars.testing();
     }
 
     /**

@@ -2,13 +2,13 @@ package dev.rafthttp.junit;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.faults.FaultRule;
 import dev.rafthttp.admin.nemesis.Nemesis;
 import dev.rafthttp.admin.nemesis.NemesisOptions;
 import dev.rafthttp.admin.nemesis.NodeControl;
 import dev.rafthttp.admin.nemesis.Step;
 import dev.rafthttp.admin.nemesis.Verdict;
+import dev.rafthttp.nemesis.FaultTesting;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.safety.SafetyProperty;
@@ -45,10 +45,10 @@ public abstract sealed class RaftNetwork permits RaftCluster, RaftRelay {
         this.names = names;
     }
 
-    abstract Instruments instruments();
+    abstract FaultTesting testing();
 
     final Nemesis nemesis() {
-        return instruments().nemesis().orElseThrow();
+        return testing().nemesis();
     }
 
     /** Returns the name if it is that of a member, and throws otherwise. */
@@ -90,7 +90,7 @@ public abstract sealed class RaftNetwork permits RaftCluster, RaftRelay {
         List<FaultRule> rules =
                 Stream.of(faults).map(fault -> fault.toRule(this::id)).toList();
         messages.clearTypes();
-        instruments().faults().orElseThrow().add(seed, rules);
+        testing().faults().add(seed, rules);
     }
 
     /** Drops all messages to and from a member. */
@@ -101,7 +101,7 @@ public abstract sealed class RaftNetwork permits RaftCluster, RaftRelay {
     /** Clears all faults. Messages that are already delayed are still delivered. */
     public void heal() {
         messages.clearTypes();
-        instruments().faults().orElseThrow().clear();
+        testing().faults().clear();
     }
 
     /**
@@ -216,6 +216,6 @@ public abstract sealed class RaftNetwork permits RaftCluster, RaftRelay {
 
     /** Returns the results of the safety checks so far. */
     public SafetyReport safety() {
-        return instruments().safety().report().orElseThrow();
+        return testing().safety().report();
     }
 }

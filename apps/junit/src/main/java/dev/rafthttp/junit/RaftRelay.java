@@ -8,9 +8,9 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.ApiSettings;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.LoopbackUrls;
 import dev.rafthttp.admin.config.TransportSettings;
+import dev.rafthttp.nemesis.FaultTesting;
 import dev.rafthttp.relay.Relay;
 import dev.rafthttp.relay.RelayOptions;
 import dev.rafthttp.relay.proxy.RelayMember;
@@ -62,6 +62,7 @@ public final class RaftRelay extends RaftNetwork implements BeforeAllCallback, A
     private final Map<String, MemberUrls> members = new LinkedHashMap<>();
     private final EtcdProcesses etcd = new EtcdProcesses();
     private final Path stateDir;
+    private final FaultTesting testing;
     private final Relay relay;
     private final Map<SafetyProperty, Long> violationsBefore = new EnumMap<>(SafetyProperty.class);
 
@@ -85,9 +86,10 @@ public final class RaftRelay extends RaftNetwork implements BeforeAllCallback, A
                 ApiSettings.plain(free.get(3 * names.size())),
                 Duration.ofSeconds(1),
                 stateDir,
-                TransportSettings.DEFAULT,
-                new Experiment(true, true));
-        relay = new Relay(options, messages::add);
+                TransportSettings.DEFAULT);
+        Instruments instruments = Instruments.of(Optional.empty());
+        testing = new FaultTesting(instruments, true, true, messages::add);
+        relay = new Relay(options, instruments.with(testing.extension()));
     }
 
     /** Creates a relay between the named members, and allocates free loopback ports for them. */
@@ -172,8 +174,8 @@ public final class RaftRelay extends RaftNetwork implements BeforeAllCallback, A
     }
 
     @Override
-    Instruments instruments() {
-        return relay.instruments();
+    FaultTesting testing() {
+        return testing;
     }
 
     @Override
@@ -193,7 +195,7 @@ public final class RaftRelay extends RaftNetwork implements BeforeAllCallback, A
         Set<SafetyProperty> ignored = nemesis().ignored();
         long newViolations = 0;
         for (SafetyProperty property : SafetyProperty.values()) {
-            long count = instruments().safety().count(property);
+            long count = testing.safety().count(property);
             if (!ignored.contains(property)) {
                 newViolations += count - violationsBefore.getOrDefault(property, 0L);
             }

@@ -219,7 +219,7 @@ class RaftRelayTest {
                         .setTo(2)
                         .setTerm(1)
                         .build();
-                relay.instruments().safety().observe(RoutedMessage.of(vote));
+                relay.testing().safety().observe(RoutedMessage.of(vote));
             }
 
             assertThat(relay.safety().count()).isOne();

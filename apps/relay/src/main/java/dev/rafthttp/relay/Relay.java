@@ -12,7 +12,6 @@ import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.internal.util.Interrupts;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.discovery.MemberListClient;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.RelayMember;
@@ -20,14 +19,12 @@ import dev.rafthttp.relay.proxy.TargetVerifier;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
-import dev.rafthttp.safety.SafetyReport;
 import dev.rafthttp.spi.FileSnapshotStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,7 +38,7 @@ public final class Relay implements Service {
     private final RelayOptions options;
     private final Directories directories;
     private final RelayThreads threads = new RelayThreads();
-    private final Instruments instruments;
+
     private final Traffic traffic;
     private final MemberListClient memberLists;
     private final TargetVerifier verifier;
@@ -55,19 +52,17 @@ public final class Relay implements Service {
      * @throws dev.rafthttp.admin.config.CannotRunException if the state directory is locked or not writable
      */
     public Relay(RelayOptions options) {
-        this(options, any -> {});
+        this(options, Instruments.of(options.topology().local()));
     }
 
-    /** @param observer called for every message on the forwarding path; must not block */
-    public Relay(RelayOptions initialOptions, Consumer<Message> observer) {
+    /** @param instruments created for the topology's local member, if it has one */
+    public Relay(RelayOptions initialOptions, Instruments instruments) {
         Map<MemberId, String> names = new ConcurrentHashMap<>();
         options = initialOptions.withTopology(
                 initialOptions.topology().withMemberNames(id -> names.getOrDefault(id, id.toString())));
         directories =
                 new Directories("the relay for cluster " + options.topology().cluster());
-        instruments = Instruments.of(
-                options.experiment(), options.topology().local(), routed -> observer.accept(routed.message()));
-        instruments.nemesis().ifPresent(nemesis -> instruments.raft().onReachability(nemesis::setRunning));
+
         traffic = new Traffic(instruments);
         Topology topology = options.topology();
         memberLists = new MemberListClient(
@@ -83,7 +78,6 @@ public final class Relay implements Service {
                 threads,
                 options.shutdownGrace(),
                 options.transport(),
-                instruments.faults(),
                 openSnapshotDirectory(),
                 verifier);
         membership = read(names);
@@ -178,16 +172,6 @@ public final class Relay implements Service {
     @Override
     public Duration grace() {
         return options.shutdownGrace();
-    }
-
-    /** Returns the fault injector, the nemesis and the other instruments, for a test that runs this relay. */
-    public Instruments instruments() {
-        return instruments;
-    }
-
-    /** Returns the safety violations found so far, or empty if safety checking is disabled. */
-    public Optional<SafetyReport> safety() {
-        return instruments.safety().report();
     }
 
     Membership membership() {

@@ -1,7 +1,6 @@
 package dev.rafthttp.relay;
 
 import dev.rafthttp.admin.config.ApiSettings;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Storage;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.relay.discovery.DiscoveryOptions;
@@ -29,8 +28,7 @@ public record RelayOptions(
         ApiSettings api,
         Duration shutdownGrace,
         Storage storage,
-        TransportSettings transport,
-        Experiment experiment) {
+        TransportSettings transport) {
 
     /** Creates options with discovery disabled. */
     public RelayOptions(
@@ -39,8 +37,7 @@ public record RelayOptions(
             ApiSettings api,
             Duration shutdownGrace,
             Path stateDir,
-            TransportSettings transport,
-            Experiment experiment) {
+            TransportSettings transport) {
         this(
                 topology,
                 members,
@@ -49,12 +46,10 @@ public record RelayOptions(
                 api,
                 shutdownGrace,
                 Storage.in(stateDir),
-                transport,
-                experiment);
+                transport);
     }
 
     RelayOptions withTopology(Topology other) {
-        return new RelayOptions(
-                other, members, discovery, firstList, api, shutdownGrace, storage, transport, experiment);
+        return new RelayOptions(other, members, discovery, firstList, api, shutdownGrace, storage, transport);
     }
 }

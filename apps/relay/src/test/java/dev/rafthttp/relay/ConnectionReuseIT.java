@@ -3,7 +3,6 @@ package dev.rafthttp.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.tls.TlsMaterial;
@@ -57,7 +56,6 @@ class ConnectionReuseIT {
         try (Relay relay = new Relay(Relays.following(Relays.options(
                 new Topology(Relays.CLUSTER, Optional.empty(), Optional.empty(), Optional.of(tls)),
                 Relays.SETTINGS,
-                Experiment.NONE,
                 Relays.member(Relays.A, frontend, member.url()))))) {
             relay.start();
             try (RawConnection client =

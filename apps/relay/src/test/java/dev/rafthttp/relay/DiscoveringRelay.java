@@ -7,7 +7,6 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ApiSettings;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Storage;
 import dev.rafthttp.relay.discovery.DiscoveryOptions;
 import dev.rafthttp.relay.fixture.Relays;
@@ -37,8 +36,7 @@ final class DiscoveringRelay implements AutoCloseable {
                 ApiSettings.plain(Relays.freeUrl()),
                 Duration.ofSeconds(2),
                 Storage.in(state),
-                Relays.SETTINGS,
-                Experiment.NONE);
+                Relays.SETTINGS);
         relay = new Relay(options);
         relay.start();
     }

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ApiSettings;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -80,8 +79,7 @@ class ForwardedMessagesIT {
                 ApiSettings.plain(Relays.freeUrl()),
                 Duration.ofSeconds(2),
                 directory,
-                Relays.SETTINGS,
-                Experiment.NONE)));
+                Relays.SETTINGS)));
         frontendsOfA = frontends;
         frontendsOfC = frontends;
 
@@ -110,8 +108,7 @@ class ForwardedMessagesIT {
                 ApiSettings.plain(Relays.freeUrl()),
                 Duration.ofSeconds(2),
                 directory.resolve(local.toString()),
-                Relays.SETTINGS,
-                Experiment.NONE)));
+                Relays.SETTINGS)));
     }
 
     private static List<RelayMember> members(Map<MemberId, URI> frontends, Map<MemberId, URI> nextHops) {

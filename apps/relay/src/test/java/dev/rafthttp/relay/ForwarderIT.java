@@ -2,7 +2,6 @@ package dev.rafthttp.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.ScriptedOrigin;
 import dev.rafthttp.relay.forwarding.Forwarder;
@@ -24,7 +23,6 @@ class ForwarderIT {
     private final Relay relay = new Relay(Relays.options(
             Relays.forwarding("GET:/one", "GET:/two", "GET:/slow", "GET:/again", "HEAD:/version", "POST:/other"),
             Relays.SETTINGS,
-            Experiment.NONE,
             Relays.member(Relays.A, frontend, origin.url())));
 
     @BeforeEach

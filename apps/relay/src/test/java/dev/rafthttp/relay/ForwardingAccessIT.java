@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.tls.TlsMaterial;
@@ -95,7 +94,6 @@ class ForwardingAccessIT {
                         Optional.of(ca.mutual(directory, "relay", "127.0.0.1").withBinding(binding)),
                         PeerPaths.ETCD.with("PUT:/custom")),
                 settings,
-                Experiment.NONE,
                 Relays.member(A, frontendOfA, a.url()),
                 Relays.member(B, frontendOfB, secureUrl(HOST_OF_B))));
         relay.start();

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.api.Instruments;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.state.ChangesFile;
@@ -40,7 +39,7 @@ class MembershipTest {
             Relays.member(Relays.A, URI.create("http://127.0.0.1:11380"), URI.create("http://127.0.0.1:21380"));
 
     private final RelayOptions options = Relays.options(MEMBER);
-    private final Traffic traffic = new Traffic(Instruments.of(Experiment.NONE, Optional.empty()));
+    private final Traffic traffic = new Traffic(Instruments.of(Optional.empty()));
     private final MemberProxies proxies = new MemberProxies(
             options.topology(),
             traffic,
@@ -48,7 +47,6 @@ class MembershipTest {
             new RelayThreads(),
             Duration.ofSeconds(2),
             Relays.SETTINGS,
-            Optional.empty(),
             new StagingDirectory(new TestReceiver(Path.of("unused"), (snapshot, data) -> RaftCallback.ACCEPTED)),
             Relays.trustingVerifier());
 

@@ -3,9 +3,8 @@ package dev.rafthttp.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.faults.FaultAction;
-import dev.rafthttp.admin.faults.FaultRule;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.admin.extension.Interceptor;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.Relays;
@@ -13,10 +12,12 @@ import dev.rafthttp.relay.fixture.ScriptedOrigin;
 import dev.rafthttp.testkit.RawConnection;
 import java.net.URI;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -36,24 +37,29 @@ class MessageChecksIT {
     private final URI frontendOfA = Relays.freeUrl();
     private final URI frontendOfB = Relays.freeUrl();
     private final List<String> tapped = new CopyOnWriteArrayList<>();
-    private final Relay relay = new Relay(
+    private final Relay relay = Relays.intercepted(
             Relays.options(
                     Relays.SETTINGS,
-                    Experiment.NONE.withFaults(),
                     Relays.member(Relays.A, frontendOfA, a.url()),
                     Relays.member(Relays.B, frontendOfB, b.url())),
-            message -> tapped.add(message.getContext().toStringUtf8()));
+            this::delay);
+
+    private final ExecutorService delayed = Executors.newSingleThreadExecutor();
 
     private RawConnection reader;
     private RawConnection writer;
 
+    /** Passes each message on later, from another thread. */
+    private CompletionStage<Void> delay(Interceptor.Chain chain) {
+        tapped.add(chain.message().message().getContext().toStringUtf8());
+        delayed.execute(chain.defer()::get);
+        return RaftCallback.ACCEPTED;
+    }
+
     @BeforeEach
     void openStream() {
         relay.start();
-        relay.instruments()
-                .faults()
-                .orElseThrow()
-                .add(0, List.of(FaultRule.of(FaultAction.DELAY).withDelay(Duration.ofMillis(1), Duration.ZERO)));
+
         reader = RawConnection.to(frontendOfB)
                 .send("GET /raft/stream/message/a HTTP/1.1\nHost: b\nX-Server-From: a\nX-Raft-To: b\n"
                         + Relays.CLUSTER_HEADERS + "\n");
@@ -68,6 +74,7 @@ class MessageChecksIT {
     @AfterEach
     void close() {
         relay.close();
+        delayed.shutdown();
         reader.close();
         writer.close();
         a.close();

@@ -8,7 +8,6 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rafthttp.admin.config.ApiSettings;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.ScriptedOrigin;
@@ -57,8 +56,7 @@ class RelayApiIT {
                 ApiSettings.plain(Relays.freeUrl()),
                 Duration.ofSeconds(2),
                 state,
-                Relays.SETTINGS,
-                Experiment.NONE);
+                Relays.SETTINGS);
         relay = new Relay(options);
         relay.start();
     }
@@ -140,8 +138,7 @@ class RelayApiIT {
                 new ApiSettings(socket, Optional.of(TokenFile.read(file)), Optional.empty()),
                 Duration.ofSeconds(2),
                 state.resolve("guarded"),
-                Relays.SETTINGS,
-                Experiment.NONE))) {
+                Relays.SETTINGS))) {
             guarded.start();
 
             assertThat(overSocket(socket, "/v1/status", "")).startsWith("HTTP/1.1 401 ");

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonParser;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ApiSettings;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.fixture.EventReader;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.relay.fixture.Relays;
@@ -57,8 +56,7 @@ class RelayEventsIT {
                 ApiSettings.plain(api),
                 Duration.ofSeconds(2),
                 directory,
-                Relays.SETTINGS,
-                Experiment.NONE));
+                Relays.SETTINGS));
         running.add(relay);
         relay.start();
     }

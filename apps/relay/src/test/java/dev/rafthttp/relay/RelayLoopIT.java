@@ -3,7 +3,6 @@ package dev.rafthttp.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.admin.config.ApiSettings;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.Relays;
@@ -37,8 +36,7 @@ class RelayLoopIT {
                 ApiSettings.plain(Relays.freeUrl()),
                 Duration.ofSeconds(2),
                 directory,
-                Relays.SETTINGS,
-                Experiment.NONE));
+                Relays.SETTINGS));
         relay.start();
     }
 

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.RotatingFiles;
 import dev.rafthttp.fixture.TestCa;
@@ -200,7 +199,6 @@ class RelayRotationIT {
                 new Topology(Relays.CLUSTER, local, uplink, Optional.of(tls)),
                 // Prevent streams from timing out under load.
                 Relays.SETTINGS,
-                Experiment.NONE,
                 Relays.member(Relays.A, frontendOfA, toA),
                 Relays.member(Relays.B, frontendOfB, toB)));
         relays.add(relay);

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.testkit.DialWatch;
 import dev.rafthttp.testkit.OsErrors;
@@ -33,8 +32,7 @@ class RelayStartTest {
                 ApiSettings.plain(node),
                 Duration.ofSeconds(2),
                 directory.resolve(state),
-                Relays.SETTINGS,
-                Experiment.NONE);
+                Relays.SETTINGS);
     }
 
     private static void startAndClose(RelayOptions options) {

@@ -10,7 +10,6 @@ import com.google.gson.JsonParser;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ApiSettings;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.tls.TlsMaterial;
@@ -85,8 +84,7 @@ class RelayTlsIT {
                 ApiSettings.plain(node),
                 Duration.ofSeconds(2),
                 directory.resolve("state"),
-                Relays.SETTINGS,
-                Experiment.NONE));
+                Relays.SETTINGS));
         relay.start();
     }
 
@@ -189,7 +187,6 @@ class RelayTlsIT {
         RelayOptions besideB = Relays.options(
                 new Topology(Relays.CLUSTER, Optional.of(Relays.B), Optional.of(uplink), Optional.of(tls)),
                 Relays.SETTINGS,
-                Experiment.NONE,
                 Relays.member(Relays.A, secureUrl(), secureUrl()),
                 Relays.member(Relays.B, frontendOfB, secureUrl()));
         HttpRequest offer = HttpRequest.newBuilder(uplink.resolve("/raft/snapshot/uploads"))

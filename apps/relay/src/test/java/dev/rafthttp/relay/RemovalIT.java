@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonElement;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.RespondingOrigin;
 import dev.rafthttp.relay.proxy.Topology;
@@ -41,7 +40,6 @@ class RemovalIT {
         RelayOptions options = Relays.options(
                 topology,
                 Relays.SETTINGS,
-                Experiment.NONE,
                 Relays.member(Relays.A, frontend, nextHopOfA),
                 Relays.member(Relays.B, Relays.freeUrl(), nextHopOfB));
         Relay relay = new Relay(options);

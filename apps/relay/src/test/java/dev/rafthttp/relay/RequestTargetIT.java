@@ -3,7 +3,6 @@ package dev.rafthttp.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.RespondingOrigin;
 import dev.rafthttp.testkit.RawConnection;
@@ -25,7 +24,6 @@ class RequestTargetIT {
     private final Relay relay = new Relay(Relays.options(
             Relays.forwarding("GET:/debug/*"),
             Relays.SETTINGS,
-            Experiment.NONE,
             Relays.member(Relays.A, frontend, origin.url()),
             Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl())));
 

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import dev.rafthttp.admin.config.ApiSettings;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.testkit.RawConnection;
@@ -54,8 +53,7 @@ class StreamLoopIT {
                 Duration.ofSeconds(2),
                 directory.resolve(name),
                 // A request that loops may end only when its dial times out.
-                TransportSettings.DEFAULT,
-                Experiment.NONE));
+                TransportSettings.DEFAULT));
         relay.start();
         return relay;
     }

@@ -10,7 +10,6 @@ import com.google.protobuf.ByteString;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.PeerEncoding;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.error.GracefulClose;
@@ -182,10 +181,9 @@ class UplinkEncodingIT {
         RelayOptions options = Relays.options(
                 new Topology(Relays.CLUSTER, Optional.of(local), Optional.of(uplink), Optional.empty()),
                 Relays.SETTINGS.withEncoding(encoding),
-                Experiment.NONE,
                 Relays.member(A, frontendOfA, toA),
                 Relays.member(B, frontendOfB, toB));
-        closeLater(new Relay(options, tapped::add)).start();
+        closeLater(Relays.observed(options, tapped::add)).start();
         return options;
     }
 }

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -101,7 +100,6 @@ class UplinkProxyIT {
                         true,
                         Optional.of(proxy.url())),
                 Relays.SETTINGS,
-                Experiment.NONE,
                 Relays.member(Relays.A, frontendOfA, toA),
                 Relays.member(Relays.B, frontendOfB, toB));
         Relay relay = new Relay(options);

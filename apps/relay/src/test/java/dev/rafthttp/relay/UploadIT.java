@@ -13,14 +13,14 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotSource;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.PeerEncoding;
 import dev.rafthttp.admin.config.TransportSettings;
-import dev.rafthttp.admin.faults.FaultAction;
-import dev.rafthttp.admin.faults.FaultRule;
+import dev.rafthttp.admin.extension.Interceptor;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -49,6 +49,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -125,13 +126,15 @@ class UploadIT {
         return Relays.options(
                 new Topology(Relays.CLUSTER, Optional.of(local), Optional.of(uplink), Optional.empty()),
                 settings,
-                Experiment.NONE.withFaults(),
                 Relays.member(A, frontendOfA, toA),
                 Relays.member(B, frontendOfB, Relays.freeUrl()));
     }
 
     private Relay start(RelayOptions options) {
-        Relay relay = new Relay(options, options.topology().isLocal(A) ? tappedAtA::add : any -> {});
+        return start(Relays.observed(options, options.topology().isLocal(A) ? tappedAtA::add : any -> {}));
+    }
+
+    private Relay start(Relay relay) {
         running.add(0, relay);
         relay.start();
         return relay;
@@ -387,9 +390,18 @@ class UploadIT {
     }
 
     @Test
-    void shouldDropUploadWhenFaultRuleMatches() {
-        Relay receiver = start(besideA);
-        receiver.instruments().faults().orElseThrow().add(0, List.of(FaultRule.of(FaultAction.DROP)));
+    void shouldDropUploadWhenInterceptorRejectsIt() {
+        start(Relays.intercepted(besideA, new Interceptor() {
+            @Override
+            public CompletionStage<Void> intercept(Chain chain) {
+                return chain.proceed();
+            }
+
+            @Override
+            public Optional<Rejection> interceptSnapshot(RoutedMessage snapshot, Direction direction) {
+                return Optional.of(new Rejection("test", "dropped by the test"));
+            }
+        }));
         start(besideB);
 
         assertThat(post().headers()).startsWith("HTTP/1.1 409 ");

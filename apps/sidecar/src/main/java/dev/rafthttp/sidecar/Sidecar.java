@@ -1,21 +1,20 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.Envelope;
+import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.api.AdminApi;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Service;
+import dev.rafthttp.admin.extension.SessionListener;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.http.FieldLimit;
 import dev.rafthttp.admin.http.ServiceThreads;
-import dev.rafthttp.admin.nemesis.Nemesis;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.internal.config.TransportHooks;
-import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
@@ -69,123 +68,161 @@ public final class Sidecar implements Service {
     private static final Duration MIN_FLUSH = Duration.ofSeconds(1);
 
     private final SidecarOptions options;
+    private final Instruments instruments;
+    private final Environment environment;
     private final QueuedThreadPool threads = ServiceThreads.named("sidecar");
     private final ScheduledExecutorScheduler scheduler = new ScheduledExecutorScheduler("sidecar-timer", true);
+    private final SessionThreads sessionThreads = new SessionThreads(threads, scheduler);
+    private final SendFailures failures = new SendFailures(System::nanoTime);
+    private final PeerLimits peerLimits = new PeerLimits();
     private final MemberNames names;
     private final Directories directories;
+    private final NodeEvents events;
+    private final SnapshotEvents progress;
+    private final StagingDirectory snapshots;
     private final JettyRaftTransport transport;
     private final NodeCallback.Node node;
     private final AdminApi api;
     private OptionalLong drainStartNanos = OptionalLong.empty();
 
+    /**
+     * What a sidecar takes from its surroundings.
+     *
+     * @param clock the nanosecond time source by which sessions expire
+     * @param guard checks each request on both ports first
+     * @param store opens the store for snapshots
+     */
+    record Environment(
+            LongSupplier clock,
+            Optional<HttpConfiguration.Customizer> guard,
+            Function<Directories, SnapshotReceiver> store) {}
+
     /** @throws CannotRunException if the snapshot directory is locked by another process, or cannot be written */
     public Sidecar(SidecarOptions options) {
-        this(options, System::nanoTime);
+        this(options, Instruments.of(Optional.of(options.member())));
+    }
+
+    /** @param instruments the member's own, or those that all sidecars of this process share */
+    public Sidecar(SidecarOptions options, Instruments instruments) {
+        this(options, instruments, System::nanoTime);
     }
 
     /** @param clock the nanosecond time source by which sessions expire */
-    public Sidecar(SidecarOptions options, LongSupplier clock) {
-        this(options, clock, Optional.empty(), FieldLimit.CONNECTIONS, storeOf(options));
+    public Sidecar(SidecarOptions options, Instruments instruments, LongSupplier clock) {
+        this(
+                options,
+                instruments,
+                new Environment(
+                        clock,
+                        Optional.empty(),
+                        directories -> new FileSnapshotStore(
+                                directories.lock(Directories.SNAPSHOT_DIR, options.snapshotDir()),
+                                options.snapshotQuota())));
     }
 
-    /**
-     * Creates a sidecar that ignores the snapshot directory of the options.
-     *
-     * @param guard checks each request on both ports first
-     */
-    Sidecar(SidecarOptions options, HttpConfiguration.Customizer guard, SnapshotReceiver snapshots) {
-        this(options, System::nanoTime, Optional.empty(), FieldLimit.CONNECTIONS.with(guard), directories -> snapshots);
-        api.server().addCustomizer(guard);
-    }
-
-    /** @param shared the instruments of all members, which see each message once, at its sender */
-    Sidecar(SidecarOptions options, Instruments shared) {
-        this(options, System::nanoTime, Optional.of(shared), FieldLimit.CONNECTIONS, storeOf(options));
-    }
-
-    private Sidecar(
-            SidecarOptions options,
-            LongSupplier clock,
-            Optional<Instruments> shared,
-            HttpConnections peerConnections,
-            Function<Directories, SnapshotReceiver> store) {
+    Sidecar(SidecarOptions options, Instruments instruments, Environment environment) {
         this.options = options;
-        SidecarOptions.Cluster cluster = options.cluster();
-        MemberId member = options.member();
-        names = new MemberNames(cluster.names());
-        directories = new Directories("the sidecar for member " + member);
-        Optional<Nemesis> nemesis = shared.flatMap(Instruments::nemesis);
-        // In a test cluster, a sidecar's own instruments see only the messages that it delivers.
-        Instruments own = nemesis.isPresent()
-                ? Instruments.of(Experiment.NONE, Optional.of(member), nemesis.get()::delivered)
-                : Instruments.of(options.experiment(), Optional.of(member));
-        Instruments instruments = shared.orElse(own);
-        NodeEvents events = new NodeEvents(
+        this.instruments = instruments;
+        this.environment = environment;
+        names = new MemberNames(options.cluster().names());
+        directories = new Directories("the sidecar for member " + options.member());
+        events = new NodeEvents(
                 instruments.events(),
-                member,
+                options.member(),
                 names,
                 (task, millis) -> scheduler.schedule(task, millis, TimeUnit.MILLISECONDS));
-        SendFailures failures = new SendFailures(System::nanoTime);
-        SnapshotEvents progress = new SnapshotEvents(instruments.events(), names, failures);
-        SessionThreads sessionThreads = new SessionThreads(threads, scheduler);
-        PeerLimits peerLimits = new PeerLimits();
-        int maxMessageBytes = options.transport().maxMessageBytes();
+        progress = new SnapshotEvents(instruments.events(), names, failures);
         try {
-            StagingDirectory snapshots = new StagingDirectory(store.apply(directories));
-            NodeCallback callback = new NodeCallback(events, threads, this::node);
-            transport = transportBuilder(snapshots, peerConnections)
-                    .listener(instruments.metrics().of(member))
-                    .listener(callback)
-                    .listener(failures)
-                    .listener(peerLimits)
-                    .listener(instruments.raft().linksOf(member))
-                    .listener(progress)
-                    .build(callback);
-            TransportInternals internals = Internals.of(transport);
-            Peers peers = new Peers(
-                    internals,
-                    member,
-                    cluster.peers(),
-                    names,
-                    cluster.dialect(),
-                    options.transport().encoding().checksums(),
-                    voters -> {
-                        instruments.raft().voters(voters);
-                        nemesis.ifPresent(present -> present.statedVoters(member, voters));
-                    });
-            Outgoing outgoing = new Outgoing(
-                    member, peers, internals, instruments, maxMessageBytes, peerLimits, (message, reason, error) -> {
-                        events.unsent(message, reason, error);
-                        node().attachment().reportLoss(message.to(), message.group(), reason, error);
-                    });
-            Incoming incoming = new Incoming(member, own, internals, peers);
-            Attachment attachment = new Attachment(
-                    internals,
-                    peers,
-                    outgoing,
-                    incoming,
-                    sessionThreads,
-                    clock,
-                    isAttached -> nemesis.ifPresent(present -> present.setRunning(member, isAttached)));
-            node = new NodeCallback.Node(
-                    peers, attachment, new OutgoingSnapshots(internals, outgoing, snapshots, progress, sessionThreads));
+            snapshots = new StagingDirectory(environment.store.apply(directories));
+            transport = newTransport();
+            node = newNode();
         } catch (RuntimeException e) {
             directories.close();
             throw e instanceof UncheckedIOException ? new CannotRunException(String.valueOf(e.getMessage()), e) : e;
         }
-        api = new AdminApi(
+        api = newApi();
+    }
+
+    /** Creates the side that faces the peers. */
+    private JettyRaftTransport newTransport() {
+        SidecarOptions.Cluster cluster = options.cluster();
+        NodeCallback callback = new NodeCallback(events, threads, () -> node);
+        JettyRaftTransport.Builder builder = options.transport()
+                .builder(options.member(), cluster.id())
+                .advertisedUrls(cluster.self().advertised())
+                .peerDialect(cluster.dialect())
+                .serverVersion(cluster.version())
+                .groups(true)
+                .executor(threads)
+                .closeTimeout(options.grace())
+                .listener(instruments.metrics().of(options.member()))
+                .listener(callback)
+                .listener(failures)
+                .listener(peerLimits)
+                .listener(instruments.raft().linksOf(options.member()))
+                .listener(progress);
+        Internals.of(builder)
+                .snapshotDirectory(snapshots)
+                .httpConnections(
+                        environment.guard.map(FieldLimit.CONNECTIONS::with).orElse(FieldLimit.CONNECTIONS))
+                .hooks(new Hooks());
+        for (URI url : cluster.self().listen()) {
+            UrlHost host = UrlHost.of(url);
+            builder.listen(host.name(), host.port());
+        }
+        return builder.build(callback);
+    }
+
+    /** Creates the side that faces the node. */
+    private NodeCallback.Node newNode() {
+        MemberId member = options.member();
+        TransportInternals internals = Internals.of(transport);
+        SessionListener sessions = instruments.extension().sessions();
+        Peers peers = new Peers(
+                internals,
+                member,
+                options.cluster().peers(),
+                names,
+                options.cluster().dialect(),
+                options.transport().encoding().checksums(),
+                voters -> {
+                    instruments.raft().voters(voters);
+                    sessions.statedMembership(member, voters);
+                });
+        Outgoing outgoing = new Outgoing(
+                member, peers, internals, instruments, options.transport().maxMessageBytes(), peerLimits, this::unsent);
+        Incoming incoming = new Incoming(member, instruments, internals, peers);
+        return new NodeCallback.Node(
+                peers,
+                new Attachment(
+                        member, internals, peers, outgoing, incoming, sessionThreads, environment.clock, sessions),
+                new OutgoingSnapshots(internals, outgoing, snapshots, progress, sessionThreads));
+    }
+
+    private void unsent(RoutedMessage message, DropReason reason, String error) {
+        events.unsent(message, reason, error);
+        node.attachment().reportLoss(message.to(), message.group(), reason, error);
+    }
+
+    /** Creates the HTTP API, which also accepts the node's sessions. */
+    private AdminApi newApi() {
+        SidecarOptions.Cluster cluster = options.cluster();
+        int maxMessageBytes = options.transport().maxMessageBytes();
+        AdminApi created = new AdminApi(
                 options.api(),
                 instruments,
                 new NodeStatus(transport, node, events, failures, instruments, names, maxMessageBytes),
                 cluster.version(),
                 new SessionApi(
-                        member, cluster.id(), node.attachment(), node.snapshots(), maxMessageBytes, sessionThreads),
+                        options.member(),
+                        cluster.id(),
+                        node.attachment(),
+                        node.snapshots(),
+                        maxMessageBytes,
+                        sessionThreads),
                 threads);
-    }
-
-    private static Function<Directories, SnapshotReceiver> storeOf(SidecarOptions options) {
-        return directories -> new FileSnapshotStore(
-                directories.lock(Directories.SNAPSHOT_DIR, options.snapshotDir()), options.snapshotQuota());
+        environment.guard.ifPresent(created.server()::addCustomizer);
+        return created;
     }
 
     private static final class Hooks implements TransportHooks {
@@ -194,31 +231,6 @@ public final class Sidecar implements Service {
         public Executor reportExecutor(Executor standard) {
             return Runnable::run;
         }
-    }
-
-    private NodeCallback.Node node() {
-        return node;
-    }
-
-    private JettyRaftTransport.Builder transportBuilder(StagingDirectory snapshots, HttpConnections peerConnections) {
-        SidecarOptions.Cluster cluster = options.cluster();
-        JettyRaftTransport.Builder builder = options.transport()
-                .builder(options.member(), cluster.id())
-                .advertisedUrls(cluster.self().advertised())
-                .peerDialect(cluster.dialect())
-                .serverVersion(cluster.version())
-                .groups(true)
-                .executor(threads)
-                .closeTimeout(options.grace());
-        Internals.of(builder)
-                .snapshotDirectory(snapshots)
-                .httpConnections(peerConnections)
-                .hooks(new Hooks());
-        for (URI url : cluster.self().listen()) {
-            UrlHost host = UrlHost.of(url);
-            builder.listen(host.name(), host.port());
-        }
-        return builder;
     }
 
     /**
@@ -284,12 +296,7 @@ public final class Sidecar implements Service {
         return api.server().port();
     }
 
-    /** See {@link Attachment#inject}. */
-    void inject(Envelope envelope) {
-        node.attachment().inject(envelope);
-    }
-
-    TransportStatus transportStatus() {
+    public TransportStatus transportStatus() {
         return transport.status();
     }
 
@@ -324,16 +331,16 @@ public final class Sidecar implements Service {
                         .flatMap(peer -> peer.lanes().values().stream())
                         .mapToLong(lane -> lane.queuedMessages() + lane.inFlight())
                         .sum();
-                int snapshots = node.snapshots().size();
+                int transfers = node.snapshots().size();
                 int incoming = node.attachment().status().waiting();
-                if (outgoing + snapshots + incoming == 0) {
+                if (outgoing + transfers + incoming == 0) {
                     return true;
                 }
                 if (System.nanoTime() - deadline >= 0) {
                     LOG.warn(
                             "shutdown grace period expired; discarding {}, {} and {}",
                             LogText.count(outgoing, "outgoing message"),
-                            LogText.count(snapshots, "outgoing snapshot"),
+                            LogText.count(transfers, "outgoing snapshot"),
                             LogText.count(incoming, "incoming message"));
                     return false;
                 }

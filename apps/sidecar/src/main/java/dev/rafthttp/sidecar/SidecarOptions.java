@@ -5,7 +5,6 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.config.ApiSettings;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import java.net.URI;
@@ -27,8 +26,7 @@ public record SidecarOptions(
         ApiSettings api,
         Path snapshotDir,
         long snapshotQuota,
-        Duration grace,
-        Experiment experiment) {
+        Duration grace) {
     /**
      * The initial cluster configuration.
      *
@@ -58,14 +56,14 @@ public record SidecarOptions(
     }
 
     public SidecarOptions withTransport(TransportSettings other) {
-        return new SidecarOptions(cluster, other, api, snapshotDir, snapshotQuota, grace, experiment);
+        return new SidecarOptions(cluster, other, api, snapshotDir, snapshotQuota, grace);
     }
 
     public SidecarOptions withSnapshotDir(Path directory, long quota) {
-        return new SidecarOptions(cluster, transport, api, directory, quota, grace, experiment);
+        return new SidecarOptions(cluster, transport, api, directory, quota, grace);
     }
 
     public SidecarOptions withGrace(Duration other) {
-        return new SidecarOptions(cluster, transport, api, snapshotDir, snapshotQuota, other, experiment);
+        return new SidecarOptions(cluster, transport, api, snapshotDir, snapshotQuota, other);
     }
 }

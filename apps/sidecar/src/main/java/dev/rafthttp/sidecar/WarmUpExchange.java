@@ -6,8 +6,8 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.ApiSettings;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.raftpb.Entry;
@@ -36,6 +36,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -103,9 +104,12 @@ public final class WarmUpExchange implements AutoCloseable {
                 ApiSettings.plain(ANY_PORT),
                 snapshots.directory(),
                 0,
-                CLOSE_TIMEOUT,
-                new Experiment(true, true));
-        Sidecar sidecar = new Sidecar(options, this::requireClusterId, snapshots);
+                CLOSE_TIMEOUT);
+        Sidecar sidecar = new Sidecar(
+                options,
+                Instruments.of(Optional.of(self.id())),
+                new Sidecar.Environment(
+                        System::nanoTime, Optional.of(this::requireClusterId), directories -> snapshots));
         resources.push(sidecar::kill);
         if (Thread.currentThread().isInterrupted()) {
             // Starting takes long, and cannot be interrupted.

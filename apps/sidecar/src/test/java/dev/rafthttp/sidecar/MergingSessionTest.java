@@ -34,8 +34,7 @@ class MergingSessionTest extends SidecarPair {
                 b.api(),
                 b.snapshotDir(),
                 b.snapshotQuota(),
-                b.grace(),
-                b.experiment()));
+                b.grace()));
         TestNode node = startA(merges);
         awaitStreams();
         return node;

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.fixture.TestCa;
@@ -51,7 +52,7 @@ class SessionTest extends SidecarPair {
     private final AtomicLong skippedNanos = new AtomicLong();
 
     private TestNode startWithClock(SidecarOptions options) throws IOException {
-        Sidecar sidecar = new Sidecar(options, skippedNanos::get);
+        Sidecar sidecar = new Sidecar(options, Instruments.of(Optional.of(options.member())), skippedNanos::get);
         running.add(sidecar);
         sidecar.start();
         return attach(options);
@@ -87,8 +88,7 @@ class SessionTest extends SidecarPair {
                 new ApiSettings(url, Optional.of(token), tls),
                 plain.snapshotDir(),
                 plain.snapshotQuota(),
-                plain.grace(),
-                plain.experiment()));
+                plain.grace()));
         for (Optional<String> wrong : List.of(Optional.<String>empty(), Optional.of("guess"))) {
             NodeSocket.Address address = new NodeSocket.Address(url, wrong, context);
             assertThatThrownBy(() -> NodeSocket.open(address)).hasMessageContaining("HTTP/1.1 401");

@@ -15,9 +15,7 @@ import dev.rafthttp.session.SnapshotOffer;
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
-import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.NodeSocket;
-import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -35,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests multiple groups over one pair of sidecars. Replica 1 is on member a, and replica 2 on member b. */
 class SidecarGroupsIT extends SidecarPair {
-    private static final String JSON = "application/json";
+
     private static final Message HEARTBEAT = Message.newBuilder()
             .setType(MessageType.MsgHeartbeat)
             .setFrom(1)
@@ -50,7 +48,7 @@ class SidecarGroupsIT extends SidecarPair {
 
     @BeforeEach
     void startSidecars() throws IOException {
-        aWithExperiments();
+        a();
         b();
         awaitStreams();
     }
@@ -71,36 +69,6 @@ class SidecarGroupsIT extends SidecarPair {
 
     private static byte[] utf8(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
-    }
-
-    @Test
-    void shouldFilterTapAndFaultsByGroupAndMember() throws Exception {
-        BufferedReader tap = lines(nodeA.resolve("/v1/tap?group=8&to=b"));
-        TestNode atB = receiver();
-        request(
-                "PUT",
-                nodeA.resolve("/v1/faults"),
-                JSON,
-                utf8("{\"rules\":[{\"action\":\"drop\",\"group\":\"7\",\"from\":\"a\",\"to\":\"b\"}]}"));
-
-        sendAll(inGroup(7, HEARTBEAT), inGroup(8, HEARTBEAT));
-
-        assertThat(atB.nextEnvelope().group()).isEqualTo(8);
-        assertThat(tap.readLine()).contains("a → b").endsWith("group 8  replicas 1 → 2");
-        assertThat(get(nodeA.resolve("/v1/faults")).body()).contains("\"group\": \"7\"", "\"applied\": 1");
-    }
-
-    @Test
-    @ExpectedErrors("election-safety violated")
-    void shouldDetectTwoLeadersOnlyWithinSameGroup() throws Exception {
-        Message fromOtherReplica = HEARTBEAT.toBuilder().setFrom(5).build();
-
-        sendAll(inGroup(7, HEARTBEAT), inGroup(8, fromOtherReplica), inGroup(8, HEARTBEAT));
-        sync(sender());
-
-        assertThat(json(get(nodeA.resolve("/v1/safety"))).getAsJsonArray("violations"))
-                .extracting(each -> each.getAsJsonObject().get("group").getAsString())
-                .containsExactly("8");
     }
 
     @Test

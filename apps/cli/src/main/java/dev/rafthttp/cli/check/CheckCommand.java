@@ -76,13 +76,20 @@ public final class CheckCommand implements Callable<Integer> {
             names = "--ignore",
             paramLabel = "PROPERTY",
             split = ",",
+            converter = Property.class,
             description = "Safety property whose violations are not reported, such as single-vote. Repeatable.")
     private List<SafetyProperty> ignored = new ArrayList<>();
 
-    private final Diagram diagram = new Diagram();
     private long violations;
     private long ignoredViolations;
     private boolean isIncomplete;
+
+    static final class Property implements ITypeConverter<SafetyProperty> {
+        @Override
+        public SafetyProperty convert(String label) {
+            return SafetyProperty.ofLabel(label);
+        }
+    }
 
     /** Requires the extension, so that {@code --diagram *.jsonl} cannot overwrite a trace. */
     static final class PageFile implements ITypeConverter<Path> {
@@ -104,13 +111,15 @@ public final class CheckCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         log.apply();
-        SafetyChecker checker = new SafetyChecker(SafetyChecker.DEFAULT_ENTRIES, this::onViolation);
+        Diagram diagram = new Diagram();
+        SafetyChecker checker =
+                new SafetyChecker(SafetyChecker.DEFAULT_ENTRIES, violation -> onViolation(violation, diagram));
         for (String file : files) {
             HistoryReplay history = new HistoryReplay();
             try (InputStream trace = file.equals("-") ? in : new FileInputStream(file)) {
                 TraceReader.read(
                         trace,
-                        record -> onRecord(record, checker, history),
+                        record -> onRecord(record, checker, history, diagram),
                         gap -> err.println("rafthttp check: " + file + ": " + gap));
             } catch (FileNotFoundException e) {
                 err.println("rafthttp check: cannot read " + e.getMessage());
@@ -119,7 +128,7 @@ public final class CheckCommand implements Callable<Integer> {
                 err.println("rafthttp check: cannot read " + file + ": " + e.getMessage());
                 return 1;
             }
-            conclude(file, history);
+            conclude(file, history, diagram);
         }
         int status = summarize(checker.report());
         if (page != null) {
@@ -134,7 +143,7 @@ public final class CheckCommand implements Callable<Integer> {
         return status;
     }
 
-    private void onRecord(TraceRecord record, SafetyChecker checker, HistoryReplay history) {
+    private void onRecord(TraceRecord record, SafetyChecker checker, HistoryReplay history, Diagram diagram) {
         history.add(record);
         if (page != null) {
             diagram.add(record);
@@ -146,8 +155,8 @@ public final class CheckCommand implements Callable<Integer> {
         }
     }
 
-    private void conclude(String file, HistoryReplay history) {
-        history.violations().forEach(this::onViolation);
+    private void conclude(String file, HistoryReplay history, Diagram diagram) {
+        history.violations().forEach(violation -> onViolation(violation, diagram));
         history.coverage().ifPresent(out::println);
         history.gap().ifPresent(gap -> {
             isIncomplete = true;
@@ -156,7 +165,7 @@ public final class CheckCommand implements Callable<Integer> {
         });
     }
 
-    private void onViolation(SafetyViolation violation) {
+    private void onViolation(SafetyViolation violation, Diagram diagram) {
         if (ignored.contains(violation.property())) {
             ignoredViolations++;
         } else {

@@ -11,7 +11,6 @@ import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.config.SidecarAddress;
 import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.safety.SafetyProperty;
 import dev.rafthttp.tls.TlsVersion;
 import java.io.IOException;
 import java.net.URI;
@@ -50,7 +49,6 @@ public final class Converters {
                 .registerConverter(TlsVersion.class, text -> parse(text, TlsVersion::parse, "TLS1.2 or TLS1.3"))
                 .registerConverter(
                         MessageType.class, text -> parse(text, MessageType::valueOf, "a message type such as MsgApp"))
-                .registerConverter(SafetyProperty.class, SafetyProperty::ofLabel)
                 .registerConverter(TokenFile.class, text -> read(text, TokenFile::read))
                 .registerConverter(TrustedCa.class, text -> read(text, TrustedCa::read))
                 .registerConverter(Dialect.class, choice(Dialect.values()))

@@ -14,13 +14,13 @@ import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.cli.options.ApiOptions;
 import dev.rafthttp.cli.options.ClusterOptions;
 import dev.rafthttp.cli.options.Converters;
-import dev.rafthttp.cli.options.ExperimentOptions;
 import dev.rafthttp.cli.options.ListenAddresses;
 import dev.rafthttp.cli.options.NamedUrls;
 import dev.rafthttp.cli.options.OptionException;
 import dev.rafthttp.cli.options.PeerTlsOptions;
 import dev.rafthttp.cli.options.Section;
 import dev.rafthttp.cli.options.StorageOptions;
+import dev.rafthttp.cli.options.TestingOptions;
 import dev.rafthttp.cli.options.TransportOptions;
 import dev.rafthttp.relay.Identity;
 import dev.rafthttp.relay.IdentityLookup;
@@ -81,7 +81,7 @@ final class RelayArguments {
     private final TransportOptions transport = new TransportOptions();
 
     @Mixin
-    private final ExperimentOptions testing = new ExperimentOptions();
+    private final TestingOptions testing = new TestingOptions();
 
     private static final class DirectoryOptions extends StorageOptions {
         @Option(
@@ -230,8 +230,7 @@ final class RelayArguments {
                         apiSettings,
                         transport.grace(),
                         storage,
-                        settings,
-                        testing.experiment()));
+                        settings));
     }
 
     /** Checks that uplink-related options are used only with {@code --local}. */
@@ -402,5 +401,9 @@ final class RelayArguments {
                 routes.portOffset == null ? OptionalInt.empty() : OptionalInt.of(routes.portOffset),
                 uplinks,
                 DiscoveryOptions.INTERVAL);
+    }
+
+    TestingOptions testing() {
+        return testing;
     }
 }

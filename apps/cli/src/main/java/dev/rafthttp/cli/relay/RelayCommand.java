@@ -45,7 +45,10 @@ public final class RelayCommand extends ServiceCommand {
     protected Optional<Service> create(ListenAddresses listeners) {
         RelayArguments.Plan plan = arguments.plan(listeners);
         log.apply();
-        Function<Identity, Relay> relay = plan.options().andThen(Relay::new);
+        Function<Identity, Relay> relay = plan.options()
+                .andThen(options -> new Relay(
+                        options,
+                        arguments.testing().instruments(options.topology().local())));
         return plan.derived()
                 .<Service>map(relay)
                 .or(() -> Optional.of(new PendingRelay(plan.lookup(), relay, plan.grace(), stop)));

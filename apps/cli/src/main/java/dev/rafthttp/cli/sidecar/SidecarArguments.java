@@ -14,13 +14,13 @@ import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.cli.options.ApiOptions;
 import dev.rafthttp.cli.options.Converters;
-import dev.rafthttp.cli.options.ExperimentOptions;
 import dev.rafthttp.cli.options.ListenAddresses;
 import dev.rafthttp.cli.options.MemberOptions;
 import dev.rafthttp.cli.options.NamedUrls;
 import dev.rafthttp.cli.options.OptionException;
 import dev.rafthttp.cli.options.PeerTlsOptions;
 import dev.rafthttp.cli.options.StorageOptions;
+import dev.rafthttp.cli.options.TestingOptions;
 import dev.rafthttp.cli.options.TransportOptions;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.peers.NodePeer;
@@ -62,7 +62,7 @@ public final class SidecarArguments {
     private final TransportOptions transport = new TransportOptions();
 
     @Mixin
-    private final ExperimentOptions testing = new ExperimentOptions();
+    private final TestingOptions testing = new TestingOptions();
 
     private Optional<PeerTls> parsedTls = Optional.empty();
 
@@ -151,8 +151,7 @@ public final class SidecarArguments {
                 api,
                 storage.snapshotDir(Directories.defaultPath(self, "snapshots")),
                 storage.quota(),
-                transport.grace(),
-                testing.experiment());
+                transport.grace());
     }
 
     /** Returns the name of the option that supplies the peer listen URLs. */
@@ -282,5 +281,9 @@ public final class SidecarArguments {
         Map<MemberId, String> names = hasIds() ? Map.of() : cluster.names();
         return peerTls.settings(
                 Map.of(listenOption(), cluster.self().listen()), dialed, id -> names.getOrDefault(id, id.toString()));
+    }
+
+    TestingOptions testing() {
+        return testing;
     }
 }

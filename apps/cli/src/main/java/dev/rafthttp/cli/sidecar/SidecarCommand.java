@@ -54,6 +54,9 @@ public final class SidecarCommand extends ServiceCommand {
         SidecarOptions options = arguments.options(listeners);
         log.apply();
         arguments.peerTls().ifPresent(warmUp::include);
-        return warmUp.await(stop) ? Optional.of(new Sidecar(options)) : Optional.empty();
+        if (!warmUp.await(stop)) {
+            return Optional.empty();
+        }
+        return Optional.of(new Sidecar(options, arguments.testing().instruments(Optional.of(options.member()))));
     }
 }

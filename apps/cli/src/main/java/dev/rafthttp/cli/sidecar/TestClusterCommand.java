@@ -8,7 +8,7 @@ import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.OptionException;
-import dev.rafthttp.sidecar.TestCluster;
+import dev.rafthttp.nemesis.TestCluster;
 import java.io.PrintStream;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -92,7 +92,7 @@ public final class TestClusterCommand implements Callable<Integer> {
             return 0;
         }
         try (TestCluster running = new TestCluster(cluster, names, stop::countDown)) {
-            running.instruments().nemesis().orElseThrow().reportProgressTo(err::println);
+            running.testing().nemesis().reportProgressTo(err::println);
             running.start();
             out.println(Documents.line(Documents.object(running.description())));
             out.flush();

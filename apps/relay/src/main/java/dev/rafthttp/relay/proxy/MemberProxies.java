@@ -5,7 +5,6 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.events.EventLog;
-import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.memory.MemoryBudget;
@@ -66,7 +65,7 @@ public final class MemberProxies implements AutoCloseable {
     private final Couplings couplings;
     private final SystemScheduler timer = new SystemScheduler("relay-timer");
     private final Map<MemberId, Removal> removed = new ConcurrentSkipListMap<>();
-    private final Optional<FaultInjector> faults;
+
     private final StagingDirectory snapshots;
     private final TargetVerifier verifier;
     private final AtomicReference<@Nullable MemberId> unknownSender = new AtomicReference<>();
@@ -75,7 +74,7 @@ public final class MemberProxies implements AutoCloseable {
      * @param log receives the events
      * @param grace the close timeout
      * @param settings the settings for every transport
-     * @param faults the fault injector, if enabled
+     *
      * @param snapshots stores snapshots until they are forwarded
      */
     public MemberProxies(
@@ -85,7 +84,6 @@ public final class MemberProxies implements AutoCloseable {
             RelayThreads threads,
             Duration grace,
             TransportSettings settings,
-            Optional<FaultInjector> faults,
             StagingDirectory snapshots,
             TargetVerifier verifier) {
         this.topology = topology;
@@ -94,7 +92,7 @@ public final class MemberProxies implements AutoCloseable {
         this.threads = threads;
         this.grace = grace;
         this.settings = settings;
-        this.faults = faults;
+
         this.snapshots = snapshots;
 
         this.events = new RelayEvents(
@@ -235,7 +233,7 @@ public final class MemberProxies implements AutoCloseable {
     private MemberProxy create(RelayMember member) {
         traffic.register(member.id());
         MessageForwarder messages = new MessageForwarder(
-                member.id(), proxies::get, removed::containsKey, () -> verifyRecipient(member.id()), traffic, faults);
+                member.id(), proxies::get, removed::containsKey, () -> verifyRecipient(member.id()), traffic);
         MemberProxy proxy = new MemberProxy(
                 member,
                 topology,

@@ -1,14 +1,18 @@
 package dev.rafthttp.relay.proxy;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.admin.faults.FaultInjector;
-import dev.rafthttp.admin.faults.FaultsApi;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.admin.extension.Interceptor;
+import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.internal.client.PeerControl;
 import dev.rafthttp.internal.config.SnapshotFileCallback;
 import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.PeerUnreachableException;
@@ -20,7 +24,6 @@ import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.relay.faults.RelayFaults;
 import dev.rafthttp.relay.forwarding.WireTypes;
 import dev.rafthttp.relay.traffic.DirectionCounts;
 import dev.rafthttp.relay.traffic.Traffic;
@@ -28,6 +31,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -50,7 +54,7 @@ final class MessageForwarder implements SnapshotFileCallback {
     private final Predicate<MemberId> isRemoved;
     private final Supplier<CompletionStage<Void>> verification;
     private final Traffic traffic;
-    private final @Nullable RelayFaults faults;
+    private final @Nullable Interceptor interceptor;
     private final RateLimitedLogger malformedLog = new RateLimitedLogger(MessageForwarder.class);
     private final RateLimitedLogger snapshotLog = new RateLimitedLogger(MessageForwarder.class);
 
@@ -63,20 +67,13 @@ final class MessageForwarder implements SnapshotFileCallback {
             Function<MemberId, @Nullable MemberProxy> proxies,
             Predicate<MemberId> isRemoved,
             Supplier<CompletionStage<Void>> verification,
-            Traffic traffic,
-            Optional<FaultInjector> injector) {
+            Traffic traffic) {
         this.proxied = proxied;
         this.proxies = proxies;
         this.isRemoved = isRemoved;
         this.verification = verification;
         this.traffic = traffic;
-        this.faults = injector.map(rules -> new RelayFaults(
-                        rules,
-                        proxied,
-                        this::send,
-                        id -> Optional.ofNullable(proxies.apply(id)).map(MemberProxy::internals),
-                        traffic))
-                .orElse(null);
+        this.interceptor = traffic.interceptor().orElse(null);
     }
 
     /**
@@ -118,9 +115,9 @@ final class MessageForwarder implements SnapshotFileCallback {
         if (!validate(envelope)) {
             return ACCEPTED;
         }
-        return faults == null
+        return interceptor == null
                 ? send(envelope.message(), envelope.peer())
-                : faults.pass(envelope.message(), envelope.peer());
+                : interceptor.intercept(new ToMember(envelope, false));
     }
 
     private CompletionStage<Void> send(Message message, MemberId sender) {
@@ -134,11 +131,12 @@ final class MessageForwarder implements SnapshotFileCallback {
             return CompletableFuture.failedStage(
                     ErrorResponses.of(RejectionReason.POST_NO_MESSAGE, new IllegalArgumentException(MALFORMED)));
         }
+        return interceptor == null ? post(envelope) : interceptor.intercept(new ToMember(envelope, true));
+    }
+
+    private CompletionStage<Void> post(Envelope envelope) {
         Message message = envelope.message();
         MemberId sender = envelope.peer();
-        if (faults != null && faults.intercepts(message, sender)) {
-            return ACCEPTED;
-        }
         MemberProxy proxy = outboundProxy(message, sender);
         if (proxy == null) {
             return CompletableFuture.failedStage(ErrorResponses.forPost(noProxy(sender)));
@@ -198,9 +196,14 @@ final class MessageForwarder implements SnapshotFileCallback {
     }
 
     private CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {
-        if (faults != null && faults.dropsSnapshot(snapshot.message(), snapshot.peer())) {
+        Optional<Interceptor.Rejection> rejection = Optional.ofNullable(interceptor)
+                .flatMap(
+                        present -> present.interceptSnapshot(RoutedMessage.of(snapshot.message()), Direction.OUTBOUND));
+        if (rejection.isPresent()) {
+            traffic.of(snapshot.peer(), proxied)
+                    .dropped(MessageType.MsgSnap, rejection.get().reason());
             return SnapshotSender.unsent(
-                    data, new PeerUnreachableException("snapshot dropped by fault injection (" + FaultsApi.PATH + ")"));
+                    data, new PeerUnreachableException(rejection.get().description()));
         }
         MemberProxy proxy = outboundProxy(snapshot.message(), snapshot.peer());
         if (proxy == null) {
@@ -256,5 +259,69 @@ final class MessageForwarder implements SnapshotFileCallback {
     public void reportRemoved(RemovedMemberException cause) {
         // Removal responses are handled in Couplings, because this callback is invoked only for the first such
         // response.
+    }
+
+    /** The path of an intercepted message. A post that is deferred is later forwarded like a streamed message. */
+    private final class ToMember implements Interceptor.Chain {
+
+        private final Envelope received;
+        private final boolean isPost;
+        private final RoutedMessage routed;
+
+        ToMember(Envelope received, boolean isPost) {
+            this.received = received;
+            this.isPost = isPost;
+            this.routed = RoutedMessage.of(received.message());
+        }
+
+        @Override
+        public RoutedMessage message() {
+            return routed;
+        }
+
+        @Override
+        public Direction direction() {
+            return Direction.OUTBOUND;
+        }
+
+        @Override
+        public Lane lane() {
+            return isPost ? Lane.PIPELINE : routed.lane();
+        }
+
+        @Override
+        public CompletionStage<Void> proceed() {
+            return isPost ? post(received) : send(received.message(), received.peer());
+        }
+
+        @Override
+        public Supplier<CompletionStage<Void>> defer() {
+            BooleanSupplier isSendable = sender().map(peers -> peers.watchQueue(Envelope.of(received.message())))
+                    .orElse(() -> false);
+            return () -> {
+                if (isSendable.getAsBoolean()) {
+                    return send(received.message(), received.peer());
+                }
+                dropped(DropReason.STREAM_LOST.label());
+                return ACCEPTED;
+            };
+        }
+
+        @Override
+        public void dropped(String reason) {
+            traffic.of(received.peer(), proxied).dropped(received.message().getType(), reason);
+        }
+
+        @Override
+        public void cutStream(Throwable cause) {
+            StreamType type = routed.lane() == Lane.MSGAPP ? StreamType.MSGAPP : StreamType.MESSAGE;
+            sender().ifPresent(peers -> peers.closeStream(proxied, type, Direction.OUTBOUND, cause));
+        }
+
+        /** Returns the transport that forwards for the sender, unless that member has just been removed. */
+        private Optional<PeerControl> sender() {
+            return Optional.ofNullable(proxies.apply(received.peer()))
+                    .map(proxy -> proxy.internals().peers());
+        }
     }
 }

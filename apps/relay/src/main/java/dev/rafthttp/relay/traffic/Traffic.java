@@ -5,6 +5,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.api.Instruments;
+import dev.rafthttp.admin.extension.Interceptor;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.raftpb.MessageType;
@@ -14,6 +15,7 @@ import dev.rafthttp.spi.TransportListener;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -38,6 +40,10 @@ public final class Traffic {
     /** Returns the tap, which observes each message once, on receipt. */
     public Tap tap() {
         return instruments.tap();
+    }
+
+    public Optional<Interceptor> interceptor() {
+        return instruments.extension().interceptor();
     }
 
     /** Returns the observer of forwarded messages and link states. */

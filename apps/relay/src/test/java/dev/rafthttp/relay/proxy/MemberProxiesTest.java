@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.api.Instruments;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.fixture.TestReceiver;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
@@ -66,12 +65,11 @@ class MemberProxiesTest {
     private MemberProxies proxies() {
         return new MemberProxies(
                 Relays.alone(),
-                new Traffic(Instruments.of(Experiment.NONE, Optional.empty())),
+                new Traffic(Instruments.of(Optional.empty())),
                 new EventLog(),
                 threads,
                 Duration.ofSeconds(2),
                 Relays.SETTINGS,
-                Optional.empty(),
                 new StagingDirectory(new TestReceiver(Path.of("unused"), (snapshot, data) -> RaftCallback.ACCEPTED)),
                 Relays.trustingVerifier());
     }

@@ -2,7 +2,8 @@ package dev.rafthttp.sidecar.session;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.DropReason;
-import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.extension.SessionListener;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.session.Draining;
@@ -17,7 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,13 +32,14 @@ import org.slf4j.LoggerFactory;
 public final class Attachment {
     private static final Logger LOG = LoggerFactory.getLogger(Attachment.class);
 
+    private final MemberId member;
     private final TransportInternals transport;
     private final Peers peers;
     private final Outgoing outgoing;
     private final Incoming incoming;
     private final SessionThreads threads;
     private final LongSupplier clock;
-    private final Consumer<Boolean> onChange;
+    private final SessionListener listener;
     private final NodeQueue.Counters counters = new NodeQueue.Counters();
 
     private volatile @Nullable Session current;
@@ -58,26 +59,24 @@ public final class Attachment {
      */
     public record Status(int waiting, int backpressured, long taken, long inDoubt, long discarded) {}
 
-    /**
-     * Creates an instance without a session, and makes the transport reject its peers.
-     *
-     * @param onChange receives true when a session opens and false when it ends, with the lock held
-     */
+    /** Creates an instance without a session, and makes the transport reject its peers. */
     public Attachment(
+            MemberId member,
             TransportInternals transport,
             Peers peers,
             Outgoing outgoing,
             Incoming incoming,
             SessionThreads threads,
             LongSupplier clock,
-            Consumer<Boolean> onChange) {
+            SessionListener listener) {
+        this.member = member;
         this.transport = transport;
         this.peers = peers;
         this.outgoing = outgoing;
         this.incoming = incoming;
         this.threads = threads;
         this.clock = clock;
-        this.onChange = onChange;
+        this.listener = listener;
         transport.peers().replaceNode(null);
     }
 
@@ -115,7 +114,11 @@ public final class Attachment {
         }
         current = session;
         transport.peers().replaceNode(incoming.to(session));
-        onChange.accept(true);
+        listener.started(member, envelope -> {
+            if (session.equals(session())) {
+                incoming.deliver(session, envelope);
+            }
+        });
         LOG.info("node attached");
         connection.switchTo(session);
         tick(session);
@@ -141,7 +144,7 @@ public final class Attachment {
             // Stop receiving first, because closing the session resumes paused streams.
             transport.peers().replaceNode(null);
             current = null;
-            onChange.accept(false);
+            listener.ended(member);
             int queued = session.nodeQueue().size();
             LOG.info("node detached: {}{}", reason, queued == 0 ? "" : " (queued messages discarded: " + queued + ")");
             session.close();
@@ -198,14 +201,6 @@ public final class Attachment {
         Session session = current;
         if (session != null) {
             session.reportLoss(member, group, reason, detail);
-        }
-    }
-
-    /** Passes a message to the current node, if there is one, as if it had just arrived. Only for a test cluster. */
-    public void inject(Envelope envelope) {
-        Session session = session();
-        if (session != null) {
-            incoming.deliver(session, envelope);
         }
     }
 

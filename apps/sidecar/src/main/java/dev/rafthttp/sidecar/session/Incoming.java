@@ -4,10 +4,9 @@ import com.google.protobuf.ByteString;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.api.Instruments;
-import dev.rafthttp.admin.faults.FaultInjector;
+import dev.rafthttp.admin.extension.Interceptor;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.config.SnapshotFileCallback;
 import dev.rafthttp.internal.memory.MemoryBudget;
@@ -22,14 +21,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.eclipse.jetty.util.IO;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Passes received messages and snapshots through the observers and the fault rules to the session that they were sent
+ * Passes received messages and snapshots through the observers and the interceptor to the session that they were sent
  * to. Thread-safe.
  */
 public final class Incoming {
     private final MemberId member;
     private final Instruments instruments;
+    private final @Nullable Interceptor interceptor;
     private final TransportInternals transport;
     private final Peers peers;
     private final Quota snapshots = new Quota(MemoryBudget.ofProcess(), "snapshots for the node", Long.MAX_VALUE);
@@ -37,6 +38,7 @@ public final class Incoming {
     public Incoming(MemberId member, Instruments instruments, TransportInternals transport, Peers peers) {
         this.member = member;
         this.instruments = instruments;
+        this.interceptor = instruments.extension().interceptor().orElse(null);
         this.transport = transport;
         this.peers = peers;
     }
@@ -66,10 +68,9 @@ public final class Incoming {
             return offerFromMemory(session, envelope);
         }
         RoutedMessage routed = observe(envelope);
-        Optional<FaultInjector> faults = instruments.faults();
-        return faults.isEmpty()
+        return interceptor == null
                 ? session.deliver(envelope)
-                : faults.get().pass(routed, path(routed, () -> session.deliver(envelope)));
+                : interceptor.intercept(new ToSession(routed, session, envelope));
     }
 
     /**
@@ -81,12 +82,11 @@ public final class Incoming {
      */
     private CompletionStage<Void> offer(Session session, Envelope snapshot, SnapshotSource data, boolean inline) {
         RoutedMessage routed = observe(snapshot);
-        if (instruments
-                .faults()
-                .filter(faults -> faults.dropsSnapshot(routed, path(routed, () -> RaftCallback.ACCEPTED)))
-                .isPresent()) {
+        Optional<Interceptor.Rejection> rejection = Optional.ofNullable(interceptor)
+                .flatMap(present -> present.interceptSnapshot(routed, Direction.INBOUND));
+        if (rejection.isPresent()) {
             IO.close(data);
-            return CompletableFuture.failedStage(new IOException("snapshot dropped by fault injection"));
+            return CompletableFuture.failedStage(new IOException(rejection.get().description()));
         }
         return session.offers().add(snapshot, data, inline);
     }
@@ -121,12 +121,33 @@ public final class Incoming {
     private RoutedMessage observe(Envelope envelope) {
         peers.received(envelope);
         RoutedMessage routed = RoutedMessage.receivedBy(member, envelope);
-        instruments.tap().observe(routed);
-        instruments.raft().observe(envelope.group(), envelope.peer().value(), member.value(), envelope.message());
+        if (!instruments.isShared()) {
+            instruments.tap().observe(routed);
+            instruments.raft().observe(envelope.group(), envelope.peer().value(), member.value(), envelope.message());
+        }
         return routed;
     }
 
-    private NodePath path(RoutedMessage routed, Supplier<CompletionStage<Void>> onward) {
-        return new NodePath(transport, Direction.INBOUND, routed, onward);
+    private final class ToSession extends NodeChain {
+
+        private final Session session;
+        private final Envelope envelope;
+
+        ToSession(RoutedMessage routed, Session session, Envelope envelope) {
+            super(transport.peers(), Direction.INBOUND, routed);
+            this.session = session;
+            this.envelope = envelope;
+        }
+
+        @Override
+        public CompletionStage<Void> proceed() {
+            return session.deliver(envelope);
+        }
+
+        /** A session that has ended discards the message. */
+        @Override
+        public Supplier<CompletionStage<Void>> defer() {
+            return () -> session.deliver(envelope);
+        }
     }
 }

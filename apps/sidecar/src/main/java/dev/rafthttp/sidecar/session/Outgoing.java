@@ -8,7 +8,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.api.Instruments;
-import dev.rafthttp.admin.faults.FaultInjector;
+import dev.rafthttp.admin.extension.Interceptor;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.raft.RaftObserver;
@@ -51,7 +51,7 @@ public final class Outgoing {
     private final TransportInternals transport;
     private final Tap tap;
     private final RaftObserver raft;
-    private final @Nullable FaultInjector faults;
+    private final @Nullable Interceptor interceptor;
 
     private final int maxMessageBytes;
     private final PeerLimits peerLimits;
@@ -97,7 +97,7 @@ public final class Outgoing {
         this.transport = transport;
         this.tap = instruments.tap();
         this.raft = instruments.raft();
-        this.faults = instruments.faults().orElse(null);
+        this.interceptor = instruments.extension().interceptor().orElse(null);
 
         this.maxMessageBytes = maxMessageBytes;
         this.peerLimits = peerLimits;
@@ -150,11 +150,11 @@ public final class Outgoing {
         peers.sent(envelope);
         unflushed.add(envelope);
         tap.observe(routed);
-        if (faults == null) {
+        if (interceptor == null) {
             transport.peers().enqueue(envelope);
-        } else if (faults.fault(routed, routed.lane(), pathToPeer(routed)).isEmpty()) {
-            transport.peers().enqueue(envelope);
-            faults.passed(routed);
+        } else {
+            // Sending never applies backpressure to the node.
+            var ignored = interceptor.intercept(new ToPeer(routed));
         }
     }
 
@@ -269,23 +269,39 @@ public final class Outgoing {
         return hex.equals(decimal) ? hex : hex + " (decimal " + decimal + ")";
     }
 
-    /** Shows a snapshot to the observers and the fault rules. Returns false if a rule drops it. */
-    boolean admitSnapshot(RoutedMessage snapshot) {
+    /** Shows a snapshot to the observers and the interceptor. Returns the error if the interceptor drops it. */
+    Optional<String> admitSnapshot(RoutedMessage snapshot) {
         raft.observe(snapshot.group(), member.value(), snapshot.to(), snapshot.message());
         tap.observe(snapshot);
-        return faults == null || !faults.dropsSnapshot(snapshot, pathToPeer(snapshot));
+        return Optional.ofNullable(interceptor)
+                .flatMap(present -> present.interceptSnapshot(snapshot, Direction.OUTBOUND))
+                .map(Interceptor.Rejection::description);
     }
 
-    private NodePath pathToPeer(RoutedMessage routed) {
-        BooleanSupplier isSendable = transport.peers().watchQueue(routed.toEnvelope());
-        Supplier<CompletionStage<Void>> send = () -> {
-            if (isSendable.getAsBoolean()) {
-                transport.send(routed.toEnvelope());
-            } else {
-                drops.dropped(routed, DropReason.STREAM_LOST, "the connection changed while the message was delayed");
-            }
+    private final class ToPeer extends NodeChain {
+
+        ToPeer(RoutedMessage routed) {
+            super(transport.peers(), Direction.OUTBOUND, routed);
+        }
+
+        @Override
+        public CompletionStage<Void> proceed() {
+            transport.peers().enqueue(message().toEnvelope());
             return RaftCallback.ACCEPTED;
-        };
-        return new NodePath(transport, Direction.OUTBOUND, routed, send);
+        }
+
+        @Override
+        public Supplier<CompletionStage<Void>> defer() {
+            BooleanSupplier isSendable = transport.peers().watchQueue(message().toEnvelope());
+            return () -> {
+                if (isSendable.getAsBoolean()) {
+                    transport.send(message().toEnvelope());
+                } else {
+                    drops.dropped(
+                            message(), DropReason.STREAM_LOST, "the connection changed while the message was delayed");
+                }
+                return RaftCallback.ACCEPTED;
+            };
+        }
     }
 }

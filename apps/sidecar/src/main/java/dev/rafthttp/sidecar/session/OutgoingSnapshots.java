@@ -198,10 +198,11 @@ public final class OutgoingSnapshots {
             if (request.getInline()
                     && !snapshot.message().getSnapshot().getData().isEmpty()) {
                 complete("the data is inline, but the message still contains snapshot.data");
-            } else if (!outgoing.admitSnapshot(routed)) {
-                complete("snapshot dropped by fault injection");
-            } else if (outage.isPresent()) {
-                complete(Failures.brief(outage.get()));
+                return;
+            }
+            Optional<String> error = outgoing.admitSnapshot(routed).or(() -> outage.map(Failures::brief));
+            if (error.isPresent()) {
+                complete(error.get());
             } else {
                 StagedSnapshot staged = directory.stage();
                 try {

@@ -1,14 +1,13 @@
 package dev.rafthttp.admin.api;
 
-import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.TlsStatus;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Version;
 import dev.rafthttp.admin.events.EventsApi;
-import dev.rafthttp.admin.faults.FaultInjector;
-import dev.rafthttp.admin.faults.FaultsApi;
+import dev.rafthttp.admin.extension.Endpoints;
+import dev.rafthttp.admin.extension.MemberDirectory;
 import dev.rafthttp.admin.http.ApiServer;
 import dev.rafthttp.admin.http.Health;
 import dev.rafthttp.admin.http.Json;
@@ -17,8 +16,6 @@ import dev.rafthttp.admin.http.RejectionLog;
 import dev.rafthttp.admin.http.SnapshotRateApi;
 import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.admin.metrics.MetricsApi;
-import dev.rafthttp.admin.nemesis.NemesisApi;
-import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.admin.tap.Tap;
 import io.prometheus.metrics.model.registry.Collector;
 import java.time.Duration;
@@ -26,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.eclipse.jetty.server.Handler;
@@ -41,14 +37,13 @@ public final class AdminApi implements AutoCloseable {
     private final Instruments instruments;
     private final Subject subject;
     private final EventsApi events;
-    private final FaultsApi faults;
-    private final NemesisApi nemesis;
+    private final Endpoints extension;
     private final MetricsApi metrics;
     private final Health health;
     private final ApiServer server;
 
     /** The sidecar or relay that the API exposes. Implementations must be thread-safe. */
-    public interface Subject {
+    public interface Subject extends MemberDirectory {
         /**
          * Returns the response body for {@code GET /v1/status}.
          *
@@ -72,16 +67,6 @@ public final class AdminApi implements AutoCloseable {
         /** Returns the reason why the service is not ready, if any. Shutdown is reported separately. */
         Optional<String> notReady();
 
-        /** Returns the names of the members that have one. */
-        Map<MemberId, String> names();
-
-        /**
-         * Looks up a member by name.
-         *
-         * @throws IllegalArgumentException if the name is ambiguous
-         */
-        Optional<MemberId> named(String name);
-
         /** Returns the transport whose snapshot rate limit can be changed through the API, if any. */
         Optional<RaftTransport> snapshotSender();
     }
@@ -102,35 +87,17 @@ public final class AdminApi implements AutoCloseable {
         this.instruments = instruments;
         this.subject = subject;
         events = new EventsApi(instruments.events());
-        faults = new FaultsApi(instruments.faults(), this::member);
-        nemesis = new NemesisApi(instruments.nemesis(), subject::names, this::member);
+        extension = instruments.extension().endpoints();
         List<Collector> collectors = new ArrayList<>(subject.metrics());
         collectors.addAll(Collectors.memory());
         collectors.add(Collectors.certificateExpiry(this::tls));
-        metrics = new MetricsApi(
-                instruments.metrics(), instruments.raft(), instruments.safety().metrics(collectors));
+        collectors.addAll(extension.metrics());
+        metrics = new MetricsApi(instruments.metrics(), instruments.raft(), collectors);
         health = new Health(subject::threads);
         Handler all =
                 new ReaderLimit(ApiSettings.MAX_READERS, new Router(version, endpoints), Tap.PATH, EventsApi.PATH);
         server = new ApiServer(
                 settings.listen(), settings.token(), settings.tls(), all, ApiSettings.MAX_CONNECTIONS, threads);
-    }
-
-    /**
-     * Resolves a name or an ID. A misspelled name can be a valid hexadecimal ID, so a process that tests a whole
-     * cluster accepts only the IDs of its members.
-     */
-    private MemberId member(String text) {
-        return subject.named(text).orElseGet(() -> {
-            MemberId id = MemberId.parse(text);
-            if (instruments.nemesis().isPresent()
-                    && !subject.names().containsKey(id)
-                    && !instruments.raft().isMember(id)) {
-                throw new IllegalArgumentException("the members are "
-                        + String.join(", ", new TreeSet<>(subject.names().values())));
-            }
-            return id;
-        });
     }
 
     private List<TlsStatus> tls() {
@@ -164,14 +131,13 @@ public final class AdminApi implements AutoCloseable {
     }
 
     /**
-     * Stops health checks, fault injection and event streams. Call this before closing a transport, so that the
+     * Stops health checks, event streams and the extension. Call this before closing a transport, so that the
      * transport's shutdown events are not published.
      */
     public void detach() {
         health.close();
         events.close();
-        nemesis.close();
-        instruments.faults().ifPresent(FaultInjector::close);
+        extension.close();
     }
 
     /** Completes open responses and stops the server. */
@@ -199,13 +165,6 @@ public final class AdminApi implements AutoCloseable {
                     Json.get(request, response, callback, subject.status(RejectionLog.counts(request), tls()));
                 case EventsApi.PATH -> events.handle(request, response, callback);
                 case Tap.PATH -> instruments.tap().handle(request, response, callback);
-                case FaultsApi.PATH -> faults.handle(request, response, callback);
-                case NemesisApi.PATH,
-                        NemesisApi.STOPS_PATH,
-                        NemesisApi.IGNORED_PATH,
-                        NemesisApi.RESUME_PATH,
-                        NemesisApi.APPLIED_PATH -> nemesis.handle(request, response, callback);
-                case SafetyWatch.PATH -> instruments.safety().handle(request, response, callback);
                 case MetricsApi.PATH -> metrics.handle(request, response, callback);
                 case "/version" -> Json.get(request, response, callback, versions);
                 case Health.PATH -> health.handle(request, response, callback);
@@ -216,7 +175,8 @@ public final class AdminApi implements AutoCloseable {
                     return sender.isPresent();
                 }
                 default -> {
-                    return super.handle(request, response, callback);
+                    return extension.handle(request, response, callback, subject)
+                            || super.handle(request, response, callback);
                 }
             }
             return true;

@@ -1,9 +1,12 @@
 package dev.rafthttp.admin.faults;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.admin.extension.Interceptor;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -12,12 +15,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 
 /**
  * Injects faults into messages before they are encoded. If several rules match a message, only the first one that fires
  * is applied. Thread-safe and non-blocking.
  */
-public final class FaultInjector implements AutoCloseable {
+public final class FaultInjector implements Interceptor, AutoCloseable {
     /** Drop reason for intentionally dropped messages. */
     static final String LOST = "fault";
 
@@ -51,13 +55,12 @@ public final class FaultInjector implements AutoCloseable {
         }
     }
 
+    /** A message that is held for reordering. Compared by identity. */
     private static final class Waiting {
-        private final RoutedMessage routed;
-        private final MessagePath path;
+        private final Supplier<CompletionStage<Void>> send;
 
-        Waiting(RoutedMessage routed, MessagePath path) {
-            this.routed = routed;
-            this.path = path;
+        Waiting(Supplier<CompletionStage<Void>> send) {
+            this.send = send;
         }
     }
 
@@ -104,129 +107,116 @@ public final class FaultInjector implements AutoCloseable {
                 now.seed(), now.rules().stream().map(ActiveRule::document).toList());
     }
 
-    /**
-     * Forwards a message, injecting a fault if a rule fires.
-     *
-     * @return a stage that completes when the stream may deliver its next message
-     */
-    public CompletionStage<Void> pass(RoutedMessage routed, MessagePath path) {
-        return fault(routed, routed.lane(), path).orElseGet(() -> send(routed, path));
-    }
-
-    /**
-     * Injects a fault if a rule fires for the message.
-     *
-     * @param lane the lane on which the message arrived
-     * @return empty if no rule fired, in which case the caller must forward the message
-     */
-    public Optional<CompletionStage<Void>> fault(RoutedMessage routed, Lane lane, MessagePath path) {
+    /** Passes a message on, unless a rule fires for it. */
+    @Override
+    public CompletionStage<Void> intercept(Chain chain) {
         List<ActiveRule> rules = active.rules();
-        if (rules.isEmpty()) {
-            return Optional.empty();
-        }
-        String type = MessageText.type(routed.message());
-        for (ActiveRule rule : rules) {
-            if (rule.fires(routed, type, lane)) {
-                return Optional.of(apply(rule, routed, path));
+        if (!rules.isEmpty()) {
+            String type = MessageText.type(chain.message().message());
+            for (ActiveRule rule : rules) {
+                if (rule.fires(chain.message(), type, chain.lane())) {
+                    return apply(rule, chain);
+                }
             }
         }
-        return Optional.empty();
+        return overtaking(chain.message(), chain.proceed());
     }
 
-    /**
-     * Returns whether a rule drops a snapshot transfer. Only drop and cut rules apply to snapshot data.
-     *
-     * @param path notified if the snapshot is dropped
-     */
-    public boolean dropsSnapshot(RoutedMessage snapshot, MessagePath path) {
+    /** Only drop and cut rules apply to a snapshot. */
+    @Override
+    public Optional<Rejection> interceptSnapshot(RoutedMessage snapshot, Direction direction) {
         String type = MessageText.type(snapshot.message());
         for (ActiveRule rule : active.rules()) {
             FaultAction action = rule.rule().action();
             if ((action == FaultAction.DROP || action == FaultAction.CUT)
                     && rule.fires(snapshot, type, Lane.PIPELINE)) {
                 faultListener.accept(snapshot, action);
-                path.dropped(snapshot.message(), LOST);
-                return true;
+                return Optional.of(new Rejection(LOST, "snapshot dropped by fault injection (" + FaultsApi.PATH + ")"));
             }
         }
-        return false;
+        return Optional.empty();
     }
 
-    private CompletionStage<Void> apply(ActiveRule rule, RoutedMessage routed, MessagePath path) {
+    private CompletionStage<Void> apply(ActiveRule rule, Chain chain) {
+        RoutedMessage routed = chain.message();
         faultListener.accept(routed, rule.rule().action());
         switch (rule.rule().action()) {
-            case DROP -> path.dropped(routed.message(), LOST);
+            case DROP -> chain.dropped(LOST);
             case CUT -> {
-                path.dropped(routed.message(), LOST);
-                path.cut(routed.message());
+                chain.dropped(LOST);
+                chain.cutStream(new IOException("stream closed by fault injection (" + FaultsApi.PATH + ")"));
             }
             case DUPLICATE -> {
-                var ignored = send(routed, path);
-                return send(routed, path);
+                Supplier<CompletionStage<Void>> send = sender(chain);
+                var ignored = send.get();
+                return send.get();
             }
             case DELAY -> {
-                if (!delayed.offer(routed.message(), rule.delayNanos(routed), () -> send(routed, path))) {
-                    overflow(rule, routed, path);
+                if (!delayed.offer(routed.message(), rule.delayNanos(routed), sender(chain))) {
+                    overflow(rule, chain);
                 }
             }
             case REORDER -> {
-                return reorder(rule, routed, path);
+                return reorder(rule, chain);
             }
             case THROTTLE -> {
-                return throttle(rule, routed, path);
+                return throttle(rule, chain);
             }
         }
         return RaftCallback.ACCEPTED;
     }
 
-    private void overflow(ActiveRule rule, RoutedMessage routed, MessagePath path) {
+    private static void overflow(ActiveRule rule, Chain chain) {
         rule.overflowed();
-        path.dropped(routed.message(), FULL);
+        chain.dropped(FULL);
     }
 
-    private CompletionStage<Void> reorder(ActiveRule rule, RoutedMessage routed, MessagePath path) {
+    private CompletionStage<Void> reorder(ActiveRule rule, Chain chain) {
+        RoutedMessage routed = chain.message();
         Sequence sequence = Sequence.of(routed);
-        Waiting held = new Waiting(routed, path);
+        Waiting held = new Waiting(chain.defer());
         if (waiting.putIfAbsent(sequence, held) != null) {
             // An earlier message is already being held for reordering, so send this one ahead of it.
-            return send(routed, path);
+            return overtaking(routed, held.send.get());
         }
         boolean queued = delayed.offer(
                 routed.message(),
                 rule.delayNanos(routed),
-                () -> waiting.remove(sequence, held) ? path.send(routed.message()) : RaftCallback.ACCEPTED);
+                () -> waiting.remove(sequence, held) ? held.send.get() : RaftCallback.ACCEPTED);
         if (!queued && waiting.remove(sequence, held)) {
-            overflow(rule, routed, path);
+            overflow(rule, chain);
         }
         return RaftCallback.ACCEPTED;
     }
 
-    private CompletionStage<Void> throttle(ActiveRule rule, RoutedMessage routed, MessagePath path) {
+    private CompletionStage<Void> throttle(ActiveRule rule, Chain chain) {
         CompletableFuture<Void> sent = new CompletableFuture<>();
-        boolean queued = delayed.offer(routed.message(), rule.throttleNanos(routed), () -> {
+        Supplier<CompletionStage<Void>> send = sender(chain);
+        boolean queued = delayed.offer(chain.message().message(), rule.throttleNanos(chain.message()), () -> {
             // Complete the future before sending, so that a failed send cannot stall the stream forever.
             var ignored = sent.complete(null);
-            return send(routed, path);
+            return send.get();
         });
         if (!queued) {
-            overflow(rule, routed, path);
+            overflow(rule, chain);
             return RaftCallback.ACCEPTED;
         }
         return sent;
     }
 
-    private CompletionStage<Void> send(RoutedMessage routed, MessagePath path) {
-        CompletionStage<Void> sent = path.send(routed.message());
-        passed(routed);
-        return sent;
+    private Supplier<CompletionStage<Void>> sender(Chain chain) {
+        RoutedMessage routed = chain.message();
+        Supplier<CompletionStage<Void>> send = chain.defer();
+        return () -> overtaking(routed, send.get());
     }
 
-    /** Records that a message was forwarded. If an earlier message was being held for reordering, it is sent now. */
-    public void passed(RoutedMessage routed) {
-        Waiting overtaken = waiting.remove(Sequence.of(routed));
+    /** Sends the message that is held for reordering, if any, behind one that has just been sent. Returns its stage. */
+    private CompletionStage<Void> overtaking(RoutedMessage routed, CompletionStage<Void> sent) {
+        Waiting overtaken = waiting.isEmpty() ? null : waiting.remove(Sequence.of(routed));
         if (overtaken != null) {
-            var ignored = overtaken.path.send(overtaken.routed.message());
+            var ignored = overtaken.send.get();
         }
+        return sent;
     }
 
     @Override

@@ -1,11 +1,8 @@
 package dev.rafthttp.admin.faults;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.JsonBody;
-import dev.rafthttp.admin.http.Rejections;
-import java.util.Optional;
 import java.util.function.Function;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
@@ -15,37 +12,24 @@ import org.eclipse.jetty.util.Callback;
 
 /** Serves {@code GET}, {@code PUT} and {@code DELETE /v1/faults}. Thread-safe. */
 public final class FaultsApi {
+
     public static final String PATH = "/v1/faults";
 
-    private final Optional<FaultInjector> faults;
-    private final Function<String, MemberId> names;
+    private FaultsApi() {}
 
-    /**
-     * @param faults the injector, or empty if fault injection is disabled
-     * @param names resolves member names and IDs, or throws {@link IllegalArgumentException}
-     */
-    public FaultsApi(Optional<FaultInjector> faults, Function<String, MemberId> names) {
-        this.faults = faults;
-        this.names = names;
-    }
-
-    public void handle(Request request, Response response, Callback callback) {
+    /** @param members resolves member names and IDs, or throws {@link IllegalArgumentException} */
+    public static void handle(
+            FaultInjector injector,
+            Function<String, MemberId> members,
+            Request request,
+            Response response,
+            Callback callback) {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD", "PUT", "DELETE")) {
             return;
         }
-        if (faults.isEmpty()) {
-            Rejections.respond(
-                    request,
-                    response,
-                    callback,
-                    HttpStatus.FORBIDDEN_403,
-                    Json.errorOf("fault injection is disabled; restart with " + Experiment.ENABLE_FAULTS));
-            return;
-        }
-        FaultInjector injector = faults.get();
         if (HttpMethod.PUT.is(request.getMethod())) {
             JsonBody.read(request, response, callback, "a JSON object with the field \"rules\"", body -> {
-                injector.set(FaultPlan.parse(body, names));
+                injector.set(FaultPlan.parse(body, members));
                 Json.respond(response, callback, HttpStatus.OK_200, injector.document());
             });
         } else if (HttpMethod.DELETE.is(request.getMethod())) {

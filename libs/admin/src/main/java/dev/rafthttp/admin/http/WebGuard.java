@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Rejects cross-site requests. Any web page can make a local browser send simple requests to the API, and such requests
- * could remove a member or inject faults.
+ * could remove a member.
  *
  * <p>Browsers identify the requesting page in {@code Origin} or {@code Sec-Fetch-Site}. Old browsers omit these
  * headers, and a DNS rebinding attack makes a request appear same-origin. The {@code Host} header is therefore checked

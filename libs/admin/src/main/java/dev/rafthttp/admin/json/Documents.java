@@ -4,7 +4,6 @@ import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import com.google.gson.JsonSerializer;
 import com.google.gson.TypeAdapter;
 import com.google.gson.TypeAdapterFactory;
 import com.google.gson.reflect.TypeToken;
@@ -16,9 +15,6 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.safety.Observation;
-import dev.rafthttp.safety.SafetyProperty;
-import dev.rafthttp.safety.SafetyViolation;
 import java.io.IOException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
@@ -43,29 +39,10 @@ public final class Documents {
             .registerTypeAdapter(Lane.class, new AsText<>(Lane::label))
             .registerTypeAdapter(Dialect.class, new AsText<>(Dialect::label))
             .registerTypeAdapter(DropReason.class, new AsText<>(DropReason::label))
-            .registerTypeAdapter(SafetyProperty.class, new AsText<>(SafetyProperty::label))
-            .registerTypeAdapter(SafetyViolation.class, (JsonSerializer<SafetyViolation>)
-                    (violation, type, json) -> json.serialize(Violation.of(violation)))
             .registerTypeAdapterFactory(new Optionals());
 
     private static final Gson ONE_LINE = BUILDER.create();
     private static final Gson INDENTED = BUILDER.setPrettyPrinting().create();
-
-    private record Violation(
-            SafetyProperty property,
-            Optional<String> group,
-            String description,
-            Observation first,
-            Observation second) {
-        static Violation of(SafetyViolation found) {
-            return new Violation(
-                    found.property(),
-                    Documents.group(found.group()),
-                    found.description(),
-                    found.first(),
-                    found.second());
-        }
-    }
 
     private Documents() {}
 

@@ -7,7 +7,7 @@ import dev.rafthttp.raftpb.Message;
 import java.math.BigInteger;
 
 /**
- * A message together with its group, sender and receiver. Taps and fault rules match on these fields.
+ * A message together with its group, sender and receiver. Taps and interceptors match on these fields.
  *
  * @param group the unsigned group ID, or {@link Envelope#NO_GROUP}
  * @param from the sending member's ID, or 0. In a group, the message's own {@code from} is a replica ID

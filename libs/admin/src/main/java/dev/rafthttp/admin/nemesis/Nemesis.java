@@ -63,7 +63,6 @@ public final class Nemesis {
     private Optional<Long> seed = Optional.empty();
     private List<String> steps = List.of();
 
-    /** @param safety must be enabled */
     public Nemesis(FaultInjector faults, SafetyWatch safety, RaftObserver raft) {
         this(
                 faults,
@@ -251,7 +250,7 @@ public final class Nemesis {
     }
 
     private long checkedSince(long earlierCount) {
-        long count = safety.report().orElseThrow().checked();
+        long count = safety.report().checked();
         // A reset of the checker restarts its count.
         return count < earlierCount ? count : count - earlierCount;
     }

@@ -3,10 +3,8 @@ package dev.rafthttp.admin.nemesis;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.JsonBody;
-import dev.rafthttp.admin.http.Rejections;
 import dev.rafthttp.admin.json.JsonFields;
 import dev.rafthttp.safety.HistoryChecker;
 import dev.rafthttp.safety.SafetyProperty;
@@ -16,7 +14,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -33,39 +30,32 @@ public final class NemesisApi {
     public static final String RESUME_PATH = PATH + "/resume";
     public static final String APPLIED_PATH = PATH + "/applied";
 
-    private final Optional<Nemesis> nemesis;
-    private final Supplier<Map<MemberId, String>> names;
-    private final Function<String, MemberId> members;
+    public static final Set<String> PATHS = Set.of(PATH, STOPS_PATH, IGNORED_PATH, RESUME_PATH, APPLIED_PATH);
+
+    private final Nemesis nemesis;
     private final Set<RemoteRun> runs = ConcurrentHashMap.newKeySet();
 
-    /**
-     * @param nemesis empty if this process cannot run one
-     * @param members resolves member names and IDs, or throws {@link IllegalArgumentException}
-     */
-    public NemesisApi(
-            Optional<Nemesis> nemesis, Supplier<Map<MemberId, String>> names, Function<String, MemberId> members) {
+    public NemesisApi(Nemesis nemesis) {
         this.nemesis = nemesis;
-        this.names = names;
-        this.members = members;
     }
 
-    public void handle(Request request, Response response, Callback callback) {
+    /** @param members resolves member names and IDs, or throws {@link IllegalArgumentException} */
+    public void handle(
+            Map<MemberId, String> names,
+            Function<String, MemberId> members,
+            Request request,
+            Response response,
+            Callback callback) {
         if (!Json.isAllowed(request, response, callback, "POST")) {
             return;
         }
-        if (nemesis.isEmpty()) {
-            String error = "the nemesis must see all members; use test-cluster, or one relay with "
-                    + Experiment.ENABLE_FAULTS + " and " + Experiment.CHECK_SAFETY;
-            Rejections.respond(request, response, callback, HttpStatus.FORBIDDEN_403, Json.errorOf(error));
-            return;
-        }
         switch (Request.getPathInContext(request)) {
-            case STOPS_PATH -> accept(request, response, callback, "member", members, nemesis.get()::expectStop);
+            case STOPS_PATH -> accept(request, response, callback, "member", members, nemesis::expectStop);
             case IGNORED_PATH ->
-                accept(request, response, callback, "property", SafetyProperty::ofLabel, nemesis.get()::ignore);
+                accept(request, response, callback, "property", SafetyProperty::ofLabel, nemesis::ignore);
             case RESUME_PATH -> resume(request, response, callback);
-            case APPLIED_PATH -> checkApplied(request, response, callback);
-            default -> start(request, response, callback);
+            case APPLIED_PATH -> checkApplied(members, request, response, callback);
+            default -> start(names, request, response, callback);
         }
     }
 
@@ -86,7 +76,7 @@ public final class NemesisApi {
         });
     }
 
-    private void start(Request request, Response response, Callback callback) {
+    private void start(Map<MemberId, String> names, Request request, Response response, Callback callback) {
         JsonBody.read(request, response, callback, "a JSON object such as {\"seed\": 1}", body -> {
             JsonFields fields = new JsonFields(body);
             boolean restarts = fields.optional(
@@ -96,9 +86,8 @@ public final class NemesisApi {
                     .filter("true"::equals)
                     .isPresent();
             fields.validate();
-            NemesisOptions options =
-                    NemesisOptions.parse(body, nemesis.orElseThrow().availableSteps(restarts));
-            RemoteRun run = new RemoteRun(nemesis.orElseThrow(), options, names.get(), restarts, runs::remove);
+            NemesisOptions options = NemesisOptions.parse(body, nemesis.availableSteps(restarts));
+            RemoteRun run = new RemoteRun(nemesis, options, names, restarts, runs::remove);
             runs.add(run);
             run.start(request, response, callback);
         });
@@ -122,26 +111,27 @@ public final class NemesisApi {
         });
     }
 
-    private void checkApplied(Request request, Response response, Callback callback) {
+    private void checkApplied(
+            Function<String, MemberId> members, Request request, Response response, Callback callback) {
         JsonBody.read(request, response, callback, "a JSON object with the field \"applied\"", body -> {
             JsonFields fields = new JsonFields(body).only("applied");
             fields.field("applied", "a list of objects", JsonElement::isJsonArray).stream()
                     .flatMap(list -> list.getAsJsonArray().asList().stream())
                     .flatMap(report -> fields.nested("applied[]", report).stream())
-                    .forEach(this::checkApplied);
+                    .forEach(report -> checkApplied(members, report));
             fields.validate();
             Json.respond(response, callback, HttpStatus.OK_200, new JsonObject());
         });
     }
 
     /** An invalid report fails the request, but does not keep the others from being checked. */
-    private void checkApplied(JsonFields report) {
+    private void checkApplied(Function<String, MemberId> members, JsonFields report) {
         report.only("member", "index", "digest");
         Optional<MemberId> member = report.required("member", "the name of a member", members);
         Optional<Long> index = report.required("index", "an unsigned 64-bit integer", Long::parseUnsignedLong);
         Optional<String> digest = report.required("digest", "a string", HistoryChecker::validDigest);
         if (member.isPresent() && index.isPresent() && digest.isPresent()) {
-            nemesis.orElseThrow().applied(member.get(), index.get(), digest.get());
+            nemesis.applied(member.get(), index.get(), digest.get());
         }
     }
 

@@ -1,22 +1,21 @@
 package dev.rafthttp.admin.safety;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.http.Json;
-import dev.rafthttp.admin.http.Rejections;
+import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.admin.trace.TraceRecord;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.safety.HistoryChecker;
 import dev.rafthttp.safety.HistoryReport;
+import dev.rafthttp.safety.Observation;
 import dev.rafthttp.safety.SafetyChecker;
 import dev.rafthttp.safety.SafetyProperty;
 import dev.rafthttp.safety.SafetyReport;
 import dev.rafthttp.safety.SafetyViolation;
 import io.prometheus.metrics.model.registry.Collector;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
@@ -34,7 +33,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Feeds messages to a {@link SafetyChecker} if {@code --check-safety} is set. Reports violations in the log, the event
+ * Feeds messages to a {@link SafetyChecker}. Reports violations in the log, the event
  * stream, the metrics and {@code GET /v1/safety}. {@code DELETE /v1/safety} resets the checker. Thread-safe.
  */
 public final class SafetyWatch {
@@ -50,8 +49,7 @@ public final class SafetyWatch {
     /** As many as each checker retains. */
     private static final int MAX_VIOLATIONS = 100;
 
-    /** Empty if safety checking is disabled. */
-    private final Optional<SafetyChecker> checker;
+    private final SafetyChecker checker = new SafetyChecker(ENTRIES, this::violated);
 
     private final EventLog.Buffer events;
     private final Map<SafetyProperty, LongAdder> counts = new EnumMap<>(SafetyProperty.class);
@@ -62,6 +60,32 @@ public final class SafetyWatch {
 
     private volatile Listener listener = new Listener() {};
 
+    private record ReportDocument(
+            long messages, long checked, long skipped, long count, List<ViolationDocument> violations) {
+
+        static ReportDocument of(SafetyReport report) {
+            return new ReportDocument(
+                    report.messages(),
+                    report.checked(),
+                    report.skipped(),
+                    report.count(),
+                    report.violations().stream().map(ViolationDocument::of).toList());
+        }
+    }
+
+    private record ViolationDocument(
+            String property, Optional<String> group, String description, Observation first, Observation second) {
+
+        static ViolationDocument of(SafetyViolation found) {
+            return new ViolationDocument(
+                    found.property().label(),
+                    Documents.group(found.group()),
+                    found.description(),
+                    found.first(),
+                    found.second());
+        }
+    }
+
     /** Follows the checker. No method may block. */
     public interface Listener {
         default void violated(SafetyViolation violation) {}
@@ -70,27 +94,18 @@ public final class SafetyWatch {
         default void reset() {}
     }
 
-    /**
-     * @param experiment determines whether safety checking is enabled
-     * @param log receives the violation events
-     */
-    public SafetyWatch(Experiment experiment, EventLog log) {
+    /** @param log receives the violation events */
+    public SafetyWatch(EventLog log) {
         events = log.newBuffer();
         for (SafetyProperty property : SafetyProperty.values()) {
             counts.put(property, new LongAdder());
         }
-        checker =
-                experiment.checksSafety() ? Optional.of(new SafetyChecker(ENTRIES, this::violated)) : Optional.empty();
-        if (checker.isPresent()) {
-            LOG.info("Raft safety checking is enabled");
-        }
+        LOG.info("Raft safety checking is enabled");
     }
 
     /** Checks a message without blocking. */
     public void observe(RoutedMessage routed) {
-        if (checker.isPresent()) {
-            checker.get().saw(routed.group(), routed.message(), System.currentTimeMillis());
-        }
+        checker.saw(routed.group(), routed.message(), System.currentTimeMillis());
     }
 
     /** Also checks the history of these members, all of which must then be passed to {@link #observeHistory}. */
@@ -103,7 +118,7 @@ public final class SafetyWatch {
     public void observeHistory(TraceRecord.Event event) {
         history.ifPresent(event::passTo);
         if (event instanceof TraceRecord.Connected connected) {
-            checker.ifPresent(messages -> messages.restarted(connected.member()));
+            checker.restarted(connected.member());
         }
     }
 
@@ -118,7 +133,7 @@ public final class SafetyWatch {
 
     /** Forgets all messages and violations, for members that start over with the same IDs. */
     public void reset() {
-        checker.ifPresent(SafetyChecker::forget);
+        checker.forget();
         history.ifPresent(any -> enableHistory(members));
         listener.reset();
     }
@@ -135,7 +150,7 @@ public final class SafetyWatch {
         if (count != null) {
             count.increment();
         }
-        events.add("safety-violation", violation);
+        events.add("safety-violation", ViolationDocument.of(violation));
     }
 
     /** Returns the number of violations of a property, including those before a reset. */
@@ -144,11 +159,9 @@ public final class SafetyWatch {
         return count == null ? 0 : count.sum();
     }
 
-    /** Returns the current report, or empty if safety checking is disabled. */
-    public Optional<SafetyReport> report() {
-        return checker.map(SafetyChecker::report)
-                .map(messages ->
-                        historyReport().map(other -> merge(messages, other)).orElse(messages));
+    public SafetyReport report() {
+        SafetyReport messages = checker.report();
+        return historyReport().map(other -> merge(messages, other)).orElse(messages);
     }
 
     private static SafetyReport merge(SafetyReport messages, HistoryReport history) {
@@ -160,43 +173,33 @@ public final class SafetyWatch {
                 messages.messages(), messages.checked(), messages.skipped(), messages.count() + history.count(), all);
     }
 
-    /** Returns the given collectors, plus the violation counter if safety checking is enabled. */
-    public List<Collector> metrics(List<Collector> others) {
-        List<Collector> all = new ArrayList<>(others);
-        all.addAll(checker.map(checked -> List.of(Collectors.counter(
-                        "rafthttp_safety_violations_total",
-                        "Number of Raft safety violations detected",
-                        counter -> {
-                            // Omit the counter if no message could be checked, because a value of zero would wrongly
-                            // suggest that the cluster is safe.
-                            if (!checked.report().isInconclusive()) {
-                                Stream.of(SafetyProperty.values())
-                                        .filter(property -> !property.needsHistory() || history.isPresent())
-                                        .forEach(property -> counter.add(count(property), property.label()));
-                            }
-                        },
-                        "property")))
-                .orElse(List.of()));
-        return all;
+    /** Returns the counter of violations. */
+    public Collector metric() {
+        return Collectors.counter(
+                "rafthttp_safety_violations_total",
+                "Number of Raft safety violations detected",
+                counter -> {
+                    // Omit the counter if no message could be checked, because a value of zero would wrongly suggest
+                    // that the cluster is safe.
+                    if (!checker.report().isInconclusive()) {
+                        Stream.of(SafetyProperty.values())
+                                .filter(property -> !property.needsHistory() || history.isPresent())
+                                .forEach(property -> counter.add(count(property), property.label()));
+                    }
+                },
+                "property");
     }
 
     public void handle(Request request, Response response, Callback callback) {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD", "DELETE")) {
             return;
         }
-        if (checker.isEmpty()) {
-            Rejections.respond(
-                    request,
-                    response,
-                    callback,
-                    HttpStatus.FORBIDDEN_403,
-                    Json.errorOf("safety checking is disabled; restart with " + Experiment.CHECK_SAFETY));
-        } else if (HttpMethod.DELETE.is(request.getMethod())) {
+        if (HttpMethod.DELETE.is(request.getMethod())) {
             reset();
             response.setStatus(HttpStatus.NO_CONTENT_204);
             callback.succeeded();
         } else {
-            Json.respond(response, callback, HttpStatus.OK_200, report().orElseThrow());
+            Json.respond(response, callback, HttpStatus.OK_200, ReportDocument.of(report()));
         }
     }
 }

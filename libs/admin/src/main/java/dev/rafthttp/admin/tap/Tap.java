@@ -12,7 +12,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Components;
 import org.eclipse.jetty.server.Request;
@@ -38,20 +37,9 @@ public final class Tap {
     private static final String TEXT = "text/plain";
     private static final String UTF_8 = ";charset=utf-8";
 
-    private final Consumer<RoutedMessage> observer;
     private final SerializedExecutor serializer = new SerializedExecutor();
     private final Set<TapQueue> queues = ConcurrentHashMap.newKeySet();
     private volatile boolean hasReaders;
-
-    /** Creates a tap without an additional observer. */
-    public Tap() {
-        this(any -> {});
-    }
-
-    /** @param observer receives every message before it is published to the readers; must not block */
-    public Tap(Consumer<RoutedMessage> observer) {
-        this.observer = observer;
-    }
 
     /** Publishes an ungrouped message to the readers. */
     public void observe(Message message) {
@@ -60,7 +48,7 @@ public final class Tap {
 
     /** Publishes a message to the readers. Thread-safe and non-blocking. */
     public void observe(RoutedMessage message) {
-        observer.accept(message);
+
         if (hasReaders) {
             queues.forEach(queue -> queue.add(message));
         }

@@ -8,6 +8,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.nemesis.TestChain;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Seed;
@@ -28,23 +29,14 @@ class FaultInjectorTest {
     private final RecordingPath path = new RecordingPath();
 
     /** Records each call as a string, identifying messages by commit index. */
-    private static final class RecordingPath implements MessagePath {
+    private static final class RecordingPath {
         private final List<String> events = new CopyOnWriteArrayList<>();
 
-        @Override
-        public CompletionStage<Void> send(Message message) {
-            events.add(message.getFrom() + ":" + message.getCommit());
-            return RaftCallback.ACCEPTED;
-        }
-
-        @Override
-        public void cut(Message message) {
-            events.add("cut " + message.getCommit());
-        }
-
-        @Override
-        public void dropped(Message message, String reason) {
-            events.add(reason + " " + message.getCommit());
+        TestChain of(Message message) {
+            return new TestChain(
+                    RoutedMessage.of(message),
+                    sent -> events.add(sent.getFrom() + ":" + sent.getCommit()),
+                    event -> events.add(event + " " + message.getCommit()));
         }
     }
 
@@ -66,7 +58,7 @@ class FaultInjectorTest {
 
     private void pass(int first, int last) {
         for (int commit = first; commit <= last; commit++) {
-            assertThat(faults.pass(RoutedMessage.of(TestMessages.heartbeat(commit)), path))
+            assertThat(faults.intercept(path.of(TestMessages.heartbeat(commit))))
                     .isNotNull();
         }
     }
@@ -83,9 +75,8 @@ class FaultInjectorTest {
         set("{\"action\":\"drop\",\"types\":[\"MsgHeartbeat\"],\"from\":\"1\",\"to\":\"2\",\"limit\":2}");
         pass(1, 3);
         Message other = TestMessages.fromPeer(TestMessages.heartbeat(4));
-        assertThat(faults.pass(RoutedMessage.of(other), path) == RaftCallback.ACCEPTED)
-                .isTrue();
-        assertThat(faults.pass(RoutedMessage.of(TestMessages.app(5)), path) == RaftCallback.ACCEPTED)
+        assertThat(faults.intercept(path.of(other)) == RaftCallback.ACCEPTED).isTrue();
+        assertThat(faults.intercept(path.of(TestMessages.app(5))) == RaftCallback.ACCEPTED)
                 .isTrue();
 
         assertThat(path.events).containsExactly("fault 1", "fault 2", "1:3", "2:4", "1:0");
@@ -151,8 +142,8 @@ class FaultInjectorTest {
     void shouldApplyBackpressureWhenThrottled() {
         int bytes = TestMessages.heartbeat(1).getSerializedSize();
         set("{\"action\":\"throttle\",\"bytesPerSecond\":" + bytes * 20 + "}");
-        CompletionStage<Void> first = faults.pass(RoutedMessage.of(TestMessages.heartbeat(1)), path);
-        CompletionStage<Void> second = faults.pass(RoutedMessage.of(TestMessages.heartbeat(2)), path);
+        CompletionStage<Void> first = faults.intercept(path.of(TestMessages.heartbeat(1)));
+        CompletionStage<Void> second = faults.intercept(path.of(TestMessages.heartbeat(2)));
 
         assertThat(first == RaftCallback.ACCEPTED).isFalse();
         await().atMost(TIMEOUT).until(second.toCompletableFuture()::isDone);
@@ -164,12 +155,11 @@ class FaultInjectorTest {
         set(seed, "{\"action\":\"drop\",\"probability\":0.3,\"from\":\"1\"},{\"action\":\"drop\",\"from\":\"2\"}");
         RecordingPath recorded = new RecordingPath();
         for (int commit = 1; commit <= 1_000; commit++) {
-            assertThat(faults.pass(RoutedMessage.of(TestMessages.heartbeat(commit)), recorded))
+            assertThat(faults.intercept(recorded.of(TestMessages.heartbeat(commit))))
                     .isNotNull();
             if (withReverseTraffic) {
                 Message other = TestMessages.fromPeer(TestMessages.heartbeat(0));
-                assertThat(faults.pass(RoutedMessage.of(other), new RecordingPath()))
-                        .isNotNull();
+                assertThat(faults.intercept(new RecordingPath().of(other))).isNotNull();
             }
         }
         List<String> lost = new ArrayList<>(recorded.events);
@@ -196,8 +186,8 @@ class FaultInjectorTest {
                 .build();
 
         IntStream.range(0, 30)
-                .forEach(any -> assertThat(faults.pass(RoutedMessage.of(emptyEntries), path))
-                        .isNotNull());
+                .forEach(any ->
+                        assertThat(faults.intercept(path.of(emptyEntries))).isNotNull());
 
         assertThat(faults.document().rules().get(0).overflowed()).isGreaterThanOrEqualTo(20);
     }

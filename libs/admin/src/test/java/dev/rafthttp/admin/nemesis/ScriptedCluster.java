@@ -5,20 +5,18 @@ import static dev.rafthttp.raftpb.MessageType.MsgAppResp;
 import static dev.rafthttp.raftpb.MessageType.MsgVote;
 import static dev.rafthttp.raftpb.MessageType.MsgVoteResp;
 
-import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.faults.FaultInjector;
-import dev.rafthttp.admin.faults.MessagePath;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.safety.SafetyWatch;
+import dev.rafthttp.nemesis.TestChain;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,7 +26,6 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -41,10 +38,10 @@ import java.util.stream.Collectors;
  * A nemesis on virtual time, with members that send the messages of a minimal Raft whenever the run sleeps. A test
  * scripts their defects and stops. Member a wins the first election.
  */
-final class ScriptedCluster implements RunClock, MessagePath, AutoCloseable {
+final class ScriptedCluster implements RunClock, AutoCloseable {
     private static final long TICK_MILLIS = 20;
 
-    final SafetyWatch safety = new SafetyWatch(new Experiment(true, true), new EventLog());
+    final SafetyWatch safety = new SafetyWatch(new EventLog());
     final Nemesis nemesis;
     final List<String> progress = new CopyOnWriteArrayList<>();
     final Map<MemberId, String> names = new TreeMap<>();
@@ -146,14 +143,13 @@ final class ScriptedCluster implements RunClock, MessagePath, AutoCloseable {
     }
 
     void propose(long number) {
-        faults.pass(
-                RoutedMessage.of(
-                        node("b").to(0xa, MessageType.MsgProp).setIndex(number).build()),
-                this);
+        pass(node("b").to(0xa, MessageType.MsgProp).setIndex(number).build());
     }
 
     boolean hasRuleFor(Message message) {
-        return faults.fault(RoutedMessage.of(message), Lane.MESSAGE, this).isPresent();
+        List<Message> sent = new ArrayList<>();
+        faults.intercept(new TestChain(RoutedMessage.of(message), sent::add, any -> {}));
+        return sent.size() != 1;
     }
 
     private Set<MemberId> peersOf(MemberId member) {
@@ -187,17 +183,10 @@ final class ScriptedCluster implements RunClock, MessagePath, AutoCloseable {
         }
     }
 
-    @Override
-    public CompletionStage<Void> send(Message message) {
-        (message.getType() == MessageType.MsgProp ? proposals : inFlight).add(message);
-        return RaftCallback.ACCEPTED;
+    private void pass(Message message) {
+        Collection<Message> next = message.getType() == MessageType.MsgProp ? proposals : inFlight;
+        faults.intercept(new TestChain(RoutedMessage.of(message), next::add, any -> {}));
     }
-
-    @Override
-    public void cut(Message message) {}
-
-    @Override
-    public void dropped(Message message, String reason) {}
 
     @Override
     public void close() {
@@ -337,7 +326,7 @@ final class ScriptedCluster implements RunClock, MessagePath, AutoCloseable {
         void emit(Message.Builder draft) {
             Message message = alteration.apply(draft).build();
             observe(message);
-            faults.pass(RoutedMessage.of(message), ScriptedCluster.this);
+            pass(message);
         }
     }
 }

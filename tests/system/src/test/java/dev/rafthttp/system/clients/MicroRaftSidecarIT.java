@@ -11,7 +11,6 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.admin.config.ApiSettings;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.microraft.MemberEndpoint;
 import dev.rafthttp.microraft.MicroRaftGroups;
 import dev.rafthttp.microraft.MicroRaftMember;
@@ -261,9 +260,10 @@ class MicroRaftSidecarIT extends SidecarFixture {
                 new ApiSettings(address, Optional.empty(), Optional.empty()),
                 directory.resolve("snapshots-" + id),
                 defaults.snapshotQuota(),
-                Duration.ofMinutes(1),
-                new Experiment(true, true));
-        sidecars.put(id, start(options));
+                Duration.ofMinutes(1));
+        Instruments instruments = Instruments.of(Optional.of(options.member()));
+        Extension checked = new FaultTesting(instruments, false, true, any -> {}).extension();
+        sidecars.put(id, start(options, instruments.with(checked)));
         addresses.put(id, address);
         return address;
     }

@@ -10,7 +10,6 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.Dialect;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
@@ -371,7 +370,6 @@ class SecuritySettingsIT {
                         Optional.of(strict)),
                 TransportSettings.DEFAULT.with(
                         builder -> builder.maxMessageBytes(MAX_MESSAGE_BYTES).unreachableTimeout(TIMEOUT)),
-                Experiment.NONE,
                 Relays.member(A, frontendOfA, member.urls().get(0)),
                 Relays.member(B, frontendOfB, URI.create(UNREACHABLE_URL)),
                 Relays.member(C, frontendOfC, freeUrl())));

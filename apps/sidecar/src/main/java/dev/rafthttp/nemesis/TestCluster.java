@@ -1,8 +1,7 @@
-package dev.rafthttp.sidecar;
+package dev.rafthttp.nemesis;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
-import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemotePolicy;
@@ -13,21 +12,22 @@ import dev.rafthttp.admin.api.AdminApi;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.LoopbackUrls;
 import dev.rafthttp.admin.config.Storage;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.diagnosis.Diagnosis;
 import dev.rafthttp.admin.diagnosis.Problem;
+import dev.rafthttp.admin.extension.Extension;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.json.PeerDocument;
-import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.nemesis.Nemesis;
 import dev.rafthttp.admin.nemesis.Verdict;
 import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.sidecar.Sidecar;
+import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import io.prometheus.metrics.model.registry.Collector;
 import java.io.IOException;
@@ -61,7 +61,6 @@ public final class TestCluster implements AutoCloseable {
     public static final String PATH = "/v1/cluster";
 
     private static final Logger LOG = LoggerFactory.getLogger(TestCluster.class);
-    private static final Experiment EXPERIMENT = new Experiment(true, true);
 
     /** The nodes are gone by the time that the cluster is closed, so nothing is worth waiting for. */
     private static final Duration GRACE = Duration.ofMillis(500);
@@ -70,7 +69,8 @@ public final class TestCluster implements AutoCloseable {
     private final Map<MemberId, String> names;
     private final Runnable onStop;
     private final Instruments instruments;
-    private final Nemesis nemesis;
+    private final FaultTesting testing;
+    private final ClusterInterceptor interceptor;
     private final AdminApi api;
     private final Path directory;
 
@@ -109,8 +109,10 @@ public final class TestCluster implements AutoCloseable {
 
     /** @param observer called for every message; must not block */
     public TestCluster(ClusterId cluster, Map<MemberId, String> names, Runnable onStop, Consumer<Message> observer) {
-        instruments = Instruments.of(EXPERIMENT, Optional.empty(), routed -> observer.accept(routed.message()));
-        nemesis = instruments.nemesis().orElseThrow();
+        Instruments shared = Instruments.of(Optional.empty());
+        testing = new FaultTesting(shared, true, true, observer);
+        interceptor = new ClusterInterceptor(testing);
+        instruments = shared.with(new Extension(Optional.of(interceptor), interceptor, testing));
         this.names = Map.copyOf(names);
         this.onStop = onStop;
         Iterator<URI> free = LoopbackUrls.free(2 * names.size() + 1).iterator();
@@ -141,21 +143,13 @@ public final class TestCluster implements AutoCloseable {
      * @throws CannotRunException if a port cannot be bound
      */
     public void start() {
-        nemesis.enableHistory(names.keySet(), this::deliver);
+        testing.nemesis().enableHistory(names.keySet(), interceptor::deliver);
         for (Member member : description.members) {
             Sidecar sidecar = new Sidecar(optionsOf(member), instruments);
             sidecars.add(sidecar);
             sidecar.start();
         }
         api.start();
-    }
-
-    private void deliver(RoutedMessage routed) {
-        for (int i = 0; i < sidecars.size(); i++) {
-            if (description.members.get(i).id.value() == routed.to()) {
-                sidecars.get(i).inject(new Envelope(new MemberId(routed.from()), routed.group(), routed.message()));
-            }
-        }
     }
 
     private SidecarOptions optionsOf(Member member) {
@@ -176,22 +170,21 @@ public final class TestCluster implements AutoCloseable {
                 ApiSettings.plain(member.sessionUrl),
                 directory.resolve(member.id.toString()),
                 Storage.NO_QUOTA,
-                GRACE,
-                EXPERIMENT);
+                GRACE);
     }
 
     public Description description() {
         return description;
     }
 
-    /** Returns the fault injector, the nemesis and the other instruments that the sidecars share. */
-    public Instruments instruments() {
-        return instruments;
+    /** Returns the fault injector, the checker and the nemesis that the sidecars share. */
+    public FaultTesting testing() {
+        return testing;
     }
 
     /** See {@link Nemesis#finish}. Thread-safe. */
     public Verdict finish() {
-        return nemesis.finish(names);
+        return testing.nemesis().finish(names);
     }
 
     @Override

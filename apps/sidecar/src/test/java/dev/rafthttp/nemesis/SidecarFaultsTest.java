@@ -1,4 +1,4 @@
-package dev.rafthttp.sidecar;
+package dev.rafthttp.nemesis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -7,7 +7,6 @@ import com.google.gson.JsonObject;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.session.Member;
-import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import java.net.http.HttpResponse;
@@ -15,14 +14,14 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code /v1/faults} with two connected sidecars. */
-class SidecarFaultsTest extends SidecarPair {
+class SidecarFaultsTest extends FaultTestingPair {
     private HttpResponse<String> faults(String method, String body) throws Exception {
         return request(method, nodeA.resolve("/v1/faults"), "application/json", body.getBytes(StandardCharsets.UTF_8));
     }
 
     @Test
     void shouldDropAndDuplicateMessagesUntilRulesAreDeleted() throws Exception {
-        aWithExperiments();
+        aWithFaultTesting();
         b();
         awaitStreams();
         TestNode in = receiver();
@@ -49,7 +48,7 @@ class SidecarFaultsTest extends SidecarPair {
 
     @Test
     void shouldUseStatedNamesUnlessTheyAreAmbiguous() throws Exception {
-        aWithExperiments();
+        aWithFaultTesting();
         String hostile = "\u001b[2J\u202e" + "x".repeat(100);
 
         assertThat(sender().setMembers(
@@ -83,7 +82,7 @@ class SidecarFaultsTest extends SidecarPair {
 
     @Test
     void shouldDropInboundMessageWhenRuleMatchesSender() throws Exception {
-        aWithExperiments();
+        aWithFaultTesting();
         b();
         awaitStreams(nodeB);
         faults("PUT", "{\"rules\":[{\"action\":\"drop\",\"from\":\"b\",\"limit\":1}]}");
@@ -94,19 +93,8 @@ class SidecarFaultsTest extends SidecarPair {
     }
 
     @Test
-    void shouldMentionOptionWhenFaultsAreDisabled() throws Exception {
-        a();
-
-        for (String method : new String[] {"GET", "PUT", "DELETE"}) {
-            HttpResponse<String> response = faults(method, "{\"rules\":[]}");
-            assertThat(response.statusCode()).as(method).isEqualTo(403);
-            assertThat(response.body()).as(method).contains("--enable-faults");
-        }
-    }
-
-    @Test
     void shouldFailSnapshotWhenRuleDropsIt() throws Exception {
-        aWithExperiments();
+        aWithFaultTesting();
         faults("PUT", "{\"rules\":[{\"action\":\"drop\"}]}");
 
         assertThat(TestNode.result(sender().sendSnapshot(Envelope.of(Sidecars.snapshot(10)))))
@@ -115,7 +103,7 @@ class SidecarFaultsTest extends SidecarPair {
 
     @Test
     void shouldDropDelayedMessageWhenReceivingNodeIsReplaced() throws Exception {
-        aWithExperiments();
+        aWithFaultTesting();
         b();
         awaitStreams();
         faults("PUT", "{\"rules\":[{\"action\":\"reorder\",\"delay\":\"60s\",\"limit\":1}]}");

@@ -1,13 +1,16 @@
-package dev.rafthttp.relay;
+package dev.rafthttp.nemesis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.api.Instruments;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.relay.Relay;
+import dev.rafthttp.relay.RelayOptions;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
@@ -18,17 +21,16 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code --check-safety} with traffic that violates a Raft safety property. */
 class RelaySafetyIT {
     private final HttpClient http = HttpClient.newHttpClient();
 
-    private static RelayOptions options(Experiment experiment) {
+    private static RelayOptions options() {
         return Relays.options(
-                Relays.SETTINGS,
-                experiment,
-                Relays.member(Relays.A, Relays.freeUrl(), URI.create("http://127.0.0.1:9")));
+                Relays.SETTINGS, Relays.member(Relays.A, Relays.freeUrl(), URI.create("http://127.0.0.1:9")));
     }
 
     private HttpResponse<String> request(String method, RelayOptions options, String path)
@@ -58,14 +60,16 @@ class RelaySafetyIT {
     @Test
     @ExpectedErrors("election-safety violated")
     void shouldReportViolationWhenTermHasTwoLeaders() throws Exception {
-        RelayOptions options = options(new Experiment(true, true));
-        try (Relay relay = new Relay(options);
+        RelayOptions options = options();
+        Instruments instruments = Instruments.of(Optional.empty());
+        FaultTesting testing = new FaultTesting(instruments, true, true, any -> {});
+        try (Relay relay = new Relay(options, instruments.with(testing.extension()));
                 LogLines log = LogLines.of(SafetyWatch.class)) {
             relay.start();
-            relay.traffic().tap().observe(heartbeat(0xa, 0xc));
+            testing.intercept(new TestChain(RoutedMessage.of(heartbeat(0xa, 0xc)), any -> {}, any -> {}));
             assertThat(safety(options).get("count").getAsLong()).isZero();
 
-            relay.traffic().tap().observe(heartbeat(0xb, 0xc));
+            testing.intercept(new TestChain(RoutedMessage.of(heartbeat(0xb, 0xc)), any -> {}, any -> {}));
 
             JsonObject safety = safety(options);
             assertThat(safety.get("messages").getAsLong()).isEqualTo(2);
@@ -85,21 +89,6 @@ class RelaySafetyIT {
 
             assertThat(request("DELETE", options, "/v1/safety").statusCode()).isEqualTo(204);
             assertThat(safety(options).get("count").getAsLong()).isZero();
-        }
-    }
-
-    @Test
-    void shouldRespond403WhenSafetyCheckIsDisabled() throws Exception {
-        RelayOptions options = options(Experiment.NONE);
-        try (Relay relay = new Relay(options)) {
-            relay.start();
-
-            for (String method : new String[] {"GET", "DELETE"}) {
-                HttpResponse<String> response = request(method, options, "/v1/safety");
-                assertThat(response.statusCode()).isEqualTo(403);
-                assertThat(response.body()).contains("--check-safety");
-            }
-            assertThat(request("GET", options, "/metrics").body()).doesNotContain("rafthttp_safety_");
         }
     }
 }

@@ -1,4 +1,4 @@
-package dev.rafthttp.sidecar;
+package dev.rafthttp.nemesis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -15,7 +15,7 @@ import dev.rafthttp.raftpb.EntryType;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.Member;
-import dev.rafthttp.sidecar.fixture.SidecarPair;
+import dev.rafthttp.sidecar.Sidecar;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.Checkout;
@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 
 /** Verifies that the server's responses conform to docs/sidecar-api.yaml. */
-class ApiDocumentTest extends SidecarPair {
+class ApiDocumentTest extends FaultTestingPair {
     private static final Path DOCUMENT = Checkout.resolve("docs/sidecar-api.yaml");
     private static final Set<String> METHODS = Set.of("get", "put", "post", "delete");
 
@@ -170,7 +170,7 @@ class ApiDocumentTest extends SidecarPair {
 
     @Test
     void shouldConformToOpenApiResponses() throws Exception {
-        aWithExperiments();
+        aWithFaultTesting();
         b();
         awaitStreams();
         String frames = "application/octet-stream";
@@ -238,7 +238,7 @@ class ApiDocumentTest extends SidecarPair {
         Sidecar first = a();
         String earlier = lines(nodeA.resolve("/v1/events")).readLine().substring("id: ".length());
         first.close();
-        aWithExperiments();
+        aWithFaultTesting();
         b();
         awaitStreams();
         NodeSocket transfer = sender().sendSnapshot(Envelope.of(Sidecars.snapshot(10)));
