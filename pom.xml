@@ -48,6 +48,7 @@
     <module>libs/admin</module>
     <module>apps/sidecar</module>
     <module>apps/relay</module>
+    <module>apps/nemesis</module>
     <module>apps/cli</module>
     <module>apps/junit</module>
     <module>examples/library</module>
@@ -195,6 +196,11 @@
       <dependency>
         <groupId>dev.rafthttp</groupId>
         <artifactId>rafthttp-relay</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-nemesis</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -29,6 +29,10 @@
       <artifactId>rafthttp-relay</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-nemesis</artifactId>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>

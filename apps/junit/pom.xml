@@ -17,11 +17,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-relay</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-sidecar</artifactId>
+      <artifactId>rafthttp-nemesis</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>

@@ -14,7 +14,7 @@
   <artifactId>rafthttp-admin</artifactId>
   <name>rafthttp admin</name>
   <description>
-    Shared by the sidecar and the relay: the HTTP API server, events, tap, fault injection, metrics and the dashboard.
+    Shared by the sidecar and the relay: the HTTP API server, events, tap, metrics and the dashboard.
   </description>
 
   <dependencies>
@@ -29,10 +29,6 @@
     <dependency>
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-zstd</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-safety</artifactId>
     </dependency>
     <dependency>
       <groupId>io.prometheus</groupId>

@@ -1,8 +1,8 @@
 package dev.rafthttp.junit;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.faults.FaultAction;
-import dev.rafthttp.admin.faults.FaultRule;
+import dev.rafthttp.nemesis.faults.FaultAction;
+import dev.rafthttp.nemesis.faults.FaultRule;
 import dev.rafthttp.raftpb.MessageType;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,13 +1,13 @@
 package dev.rafthttp.cli.check;
 
-import dev.rafthttp.admin.trace.Diagram;
-import dev.rafthttp.admin.trace.TraceRecord;
-import dev.rafthttp.admin.trace.TraceRecord.Connected;
-import dev.rafthttp.admin.trace.TraceRecord.Sent;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.nemesis.trace.Diagram;
+import dev.rafthttp.nemesis.trace.TraceRecord;
+import dev.rafthttp.nemesis.trace.TraceRecord.Connected;
+import dev.rafthttp.nemesis.trace.TraceRecord.Sent;
 import dev.rafthttp.safety.SafetyChecker;
 import dev.rafthttp.safety.SafetyProperty;
 import dev.rafthttp.safety.SafetyReport;

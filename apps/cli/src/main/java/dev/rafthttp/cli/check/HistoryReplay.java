@@ -1,9 +1,9 @@
 package dev.rafthttp.cli.check;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.trace.TraceRecord;
-import dev.rafthttp.admin.trace.TraceRecord.Header;
-import dev.rafthttp.admin.trace.TraceRecord.Sent;
+import dev.rafthttp.nemesis.trace.TraceRecord;
+import dev.rafthttp.nemesis.trace.TraceRecord.Header;
+import dev.rafthttp.nemesis.trace.TraceRecord.Sent;
 import dev.rafthttp.safety.HistoryChecker;
 import dev.rafthttp.safety.SafetyProperty;
 import dev.rafthttp.safety.SafetyViolation;

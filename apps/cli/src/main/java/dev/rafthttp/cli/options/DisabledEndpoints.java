@@ -5,11 +5,11 @@ import static dev.rafthttp.cli.options.TestingOptions.ENABLE_FAULTS;
 
 import dev.rafthttp.admin.extension.Endpoints;
 import dev.rafthttp.admin.extension.MemberDirectory;
-import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.Rejections;
-import dev.rafthttp.admin.nemesis.NemesisApi;
-import dev.rafthttp.admin.safety.SafetyWatch;
+import dev.rafthttp.nemesis.faults.FaultsApi;
+import dev.rafthttp.nemesis.run.NemesisApi;
+import dev.rafthttp.nemesis.safety.SafetyWatch;
 import io.prometheus.metrics.model.registry.Collector;
 import java.util.List;
 import org.eclipse.jetty.http.HttpStatus;

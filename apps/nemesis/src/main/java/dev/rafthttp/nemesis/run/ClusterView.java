@@ -1,0 +1,300 @@
+package dev.rafthttp.nemesis.run;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.safety.SafetyChecker;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the messages reveal about one Raft group, the one with the lowest ID. A message may be dropped after it is seen,
+ * so only a response proves that one has arrived. Thread-safe.
+ */
+final class ClusterView {
+    /** Bounds the maps, because a message may name any member. */
+    private static final int MAX_MEMBERS = 256;
+
+    /** Several rounds of an election among many members. */
+    private static final int MAX_CAPTURED = 64;
+
+    private final RunClock clock;
+
+    @GuardedBy("this") private long group = -1;
+
+    @GuardedBy("this") private long elections;
+
+    @GuardedBy("this") private long commits;
+
+    @GuardedBy("this") private long highestCommit;
+
+    @GuardedBy("this") private long misnumberedAppends;
+
+    @GuardedBy("this") private @Nullable Leadership current;
+
+    /** The leaders of the highest term. openraft can have several, of which only the last gets responses. */
+    @GuardedBy("this") private final Map<MemberId, Leadership> leaders = new HashMap<>();
+
+    @GuardedBy("this") private final Map<MemberId, Campaign> campaigns = new HashMap<>();
+
+    @GuardedBy("this") private final Map<MemberId, Long> lastSeenNanos = new TreeMap<>();
+
+    @GuardedBy("this") private final Deque<RoutedMessage> captured = new ArrayDeque<>();
+
+    @GuardedBy("this") private Predicate<RoutedMessage> isCaptured = any -> false;
+
+    /**
+     * The state of a leader. Only entries that the safety checker can read count.
+     *
+     * @param election numbers the terms that have had a leader, also across resets
+     * @param firstIndex the first entry of its own term that it has sent, or 0
+     * @param lastIndex the last entry of its own term that it has sent, or 0
+     * @param hasSentUnreadable whether it has sent other entries since {@link #forgetActivity}
+     * @param silence the time since its last append or heartbeat
+     * @param matched the last entry that each member has acknowledged
+     * @param following the members that have accepted a message since {@link #forgetActivity}
+     * @param rejecting the members that have rejected one or responded in another term since then, with that term
+     */
+    record Leader(
+            MemberId id,
+            long term,
+            long election,
+            long commit,
+            long firstIndex,
+            long lastIndex,
+            boolean hasSentUnreadable,
+            Duration silence,
+            Map<MemberId, Long> matched,
+            Set<MemberId> following,
+            Map<MemberId, Long> rejecting) {
+
+        boolean isSameAs(Leader other) {
+            return id.equals(other.id) && election == other.election;
+        }
+
+        /** Returns whether it has committed an entry of its own term. */
+        boolean hasCommitted() {
+            return firstIndex > 0 && commit >= firstIndex;
+        }
+    }
+
+    /** A member's latest request for votes or pre-votes. */
+    record Campaign(MessageType type, long term) {}
+
+    private static final class Leadership {
+        final MemberId id;
+        final long term;
+        final Map<MemberId, Long> matched = new HashMap<>();
+        final Set<MemberId> following = new HashSet<>();
+        final Map<MemberId, Long> rejecting = new HashMap<>();
+        long commit;
+        long firstIndex;
+        long lastIndex;
+        long lastSentNanos;
+        boolean hasSentUnreadable;
+
+        Leadership(MemberId id, long term) {
+            this.id = id;
+            this.term = term;
+        }
+    }
+
+    ClusterView(RunClock clock) {
+        this.clock = clock;
+    }
+
+    synchronized void observe(RoutedMessage routed) {
+        Message message = routed.message();
+        if (routed.from() == 0 || routed.to() == 0 || Long.compareUnsigned(routed.group(), group) > 0) {
+            return;
+        }
+        if (message.getTerm() <= 0 && (routed.group() != group || message.getType() != MessageType.MsgAppResp)) {
+            // Adapters send such messages for their own purposes. Only a response matters, for a diagnosis.
+            return;
+        }
+        if (routed.group() != group) {
+            reset();
+            group = routed.group();
+        }
+        if (message.getTerm() > 0 && !SafetyChecker.isUnchecked(message) && isCaptured.test(routed)) {
+            captured.add(routed);
+            if (captured.size() > MAX_CAPTURED) {
+                captured.remove();
+            }
+        }
+        MemberId from = new MemberId(routed.from());
+        MemberId to = new MemberId(routed.to());
+        switch (message.getType()) {
+            case MsgApp, MsgHeartbeat -> fromLeader(from, to, message);
+            case MsgAppResp, MsgHeartbeatResp -> fromFollower(from, to, message);
+            case MsgVote, MsgPreVote -> {
+                // A leader must reach a member that campaigns, even if it has never tried.
+                if (markSeen(from) && markSeen(to)) {
+                    campaigns.put(from, new Campaign(message.getType(), message.getTerm()));
+                }
+            }
+            default -> {}
+        }
+    }
+
+    /** Returns false if there are too many members. */
+    @GuardedBy("this") private boolean markSeen(MemberId member) {
+        if (lastSeenNanos.size() >= MAX_MEMBERS && !lastSeenNanos.containsKey(member)) {
+            return false;
+        }
+        lastSeenNanos.put(member, clock.nanoTime());
+        return true;
+    }
+
+    @GuardedBy("this") private void fromLeader(MemberId from, MemberId to, Message message) {
+        long term = message.getTerm();
+        if (SafetyChecker.isUnchecked(message) || !markSeen(from) || !markSeen(to)) {
+            return;
+        }
+        if (current == null || term > current.term) {
+            elections++;
+            current = new Leadership(from, term);
+            leaders.clear();
+            leaders.put(from, current);
+        }
+        if (term < current.term) {
+            return;
+        }
+        Leadership leader = leaders.computeIfAbsent(from, id -> new Leadership(id, term));
+        leader.lastSentNanos = clock.nanoTime();
+        leader.commit = Math.max(leader.commit, message.getCommit());
+        // The first commit index after a reset may include entries that have been counted.
+        commits += highestCommit == 0 ? 0 : Math.max(0, leader.commit - highestCommit);
+        highestCommit = Math.max(highestCommit, leader.commit);
+        List<Entry> readable =
+                message.getType() == MessageType.MsgApp ? SafetyChecker.readableEntries(message) : List.of();
+        leader.hasSentUnreadable |= readable.size() < message.getEntriesCount();
+        if (message.getType() == MessageType.MsgApp
+                && readable.size()
+                        < message.getEntriesList().stream()
+                                .filter(entry -> entry.getIndex() != 0)
+                                .count()) {
+            misnumberedAppends++;
+        }
+        for (Entry entry : readable) {
+            if (entry.getTerm() == term) {
+                leader.firstIndex =
+                        leader.firstIndex == 0 ? entry.getIndex() : Math.min(leader.firstIndex, entry.getIndex());
+                leader.lastIndex = Math.max(leader.lastIndex, entry.getIndex());
+            }
+        }
+    }
+
+    @GuardedBy("this") private void fromFollower(MemberId from, MemberId to, Message message) {
+        Leadership leader = leaders.get(to);
+        if (leader == null || !markSeen(from)) {
+            return;
+        }
+        if (message.getReject() || message.getTerm() != leader.term) {
+            leader.rejecting.merge(from, message.getTerm(), Math::max);
+            return;
+        }
+        if (message.getType() == MessageType.MsgAppResp) {
+            leader.matched.merge(from, message.getIndex(), Math::max);
+            leader.rejecting.remove(from);
+        }
+        leader.following.add(from);
+        current = leader;
+    }
+
+    /** Returns the leader of the highest term that has had one. It may have stepped down since. */
+    synchronized Optional<Leader> leader() {
+        return Optional.ofNullable(current)
+                .map(leader -> new Leader(
+                        leader.id,
+                        leader.term,
+                        elections,
+                        leader.commit,
+                        leader.firstIndex,
+                        leader.lastIndex,
+                        leader.hasSentUnreadable,
+                        Duration.ofNanos(clock.nanoTime() - leader.lastSentNanos),
+                        Map.copyOf(leader.matched),
+                        Set.copyOf(leader.following),
+                        Map.copyOf(leader.rejecting)));
+    }
+
+    /** Returns, in ID order, how long ago each member last sent or was sent a request or a response. */
+    synchronized Map<MemberId, Duration> lastSeen() {
+        Map<MemberId, Duration> ages = new TreeMap<>();
+        lastSeenNanos.forEach((member, nanos) -> ages.put(member, Duration.ofNanos(clock.nanoTime() - nanos)));
+        return ages;
+    }
+
+    /** Returns the latest campaign since {@link #forgetActivity} of each of these members that has had one. */
+    @SuppressWarnings("GuardedBy") // The stream runs with the lock held.
+    synchronized List<Campaign> campaignsOf(List<MemberId> members) {
+        return members.stream()
+                .filter(campaigns::containsKey)
+                .map(campaigns::get)
+                .toList();
+    }
+
+    /** Discards the collected messages, and collects those that satisfy a condition from now on. */
+    synchronized void capture(Predicate<RoutedMessage> condition) {
+        isCaptured = condition;
+        captured.clear();
+    }
+
+    synchronized List<RoutedMessage> captured() {
+        return List.copyOf(captured);
+    }
+
+    /** Returns whether any member has campaigned or led since the last reset. */
+    synchronized boolean hasSeenRaft() {
+        return !lastSeenNanos.isEmpty();
+    }
+
+    /** Returns the number of terms that have had a leader. */
+    synchronized long elections() {
+        return elections;
+    }
+
+    /** Returns the number of entries that leaders have announced as committed. */
+    synchronized long commits() {
+        return commits;
+    }
+
+    /** Returns the number of appends with an entry that has an index, but that the checker cannot read. */
+    synchronized long misnumberedAppends() {
+        return misnumberedAppends;
+    }
+
+    /** Forgets who has responded and campaigned, so that later queries show only what happens from now on. */
+    synchronized void forgetActivity() {
+        for (Leadership leader : leaders.values()) {
+            leader.following.clear();
+            leader.rejecting.clear();
+            leader.hasSentUnreadable = false;
+        }
+        campaigns.clear();
+    }
+
+    /** Forgets everything but the counts, because the members may start over with lower terms and shorter logs. */
+    synchronized void reset() {
+        group = -1;
+        current = null;
+        highestCommit = 0;
+        leaders.clear();
+        campaigns.clear();
+        lastSeenNanos.clear();
+    }
+}

@@ -1,0 +1,121 @@
+package dev.rafthttp.nemesis.trace;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.nemesis.trace.TraceRecord.StepChange;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/** Selects what the charts show of one group's messages. A position is an index into {@link #arrows}. */
+final class Scene {
+    /** Messages on each side of a proof: about three rounds of appends among three members. */
+    private static final int CONTEXT = 12;
+
+    /** Messages at the end of a trace without a proof. */
+    private static final int TAIL = 80;
+
+    // These limits keep the page small, whatever the trace contains.
+    private static final int MAX_ELECTION_MESSAGES = 20;
+    private static final int MAX_TERMS = 500;
+    private static final int MAX_OTHER_MEMBERS = 15;
+
+    final List<Arrow> arrows;
+    final List<StepChange> steps;
+    final List<Proof> proofs;
+    final MemberNames names;
+    final NavigableSet<Integer> shown = new TreeSet<>();
+    final List<Leadership> leaderships;
+    final List<Long> members;
+    final long startMillis;
+    final long endMillis;
+
+    /** The positions of the first and last message that a member sent as the leader of a term. */
+    record Leadership(long member, long term, int first, int last) {}
+
+    /** The arrows and the steps are sorted by time, and there is at least one arrow. */
+    Scene(List<Arrow> arrows, List<StepChange> steps, List<Proof> proofs, MemberNames names) {
+        this.arrows = arrows;
+        this.steps = steps;
+        this.proofs = proofs;
+        this.names = names;
+        LongSummaryStatistics times = LongStream.concat(
+                        arrows.stream().mapToLong(Arrow::epochMillis),
+                        steps.stream().mapToLong(StepChange::epochMillis))
+                .summaryStatistics();
+        startMillis = times.getMin();
+        endMillis = times.getMax();
+        selectMessages();
+        members = selectMembers();
+        leaderships = findLeaderships();
+    }
+
+    private void selectMessages() {
+        proofs.stream()
+                .filter(Proof::isFound)
+                .forEach(proof -> show(proof.position() - CONTEXT, proof.position() + CONTEXT + 1));
+        if (shown.isEmpty()) {
+            show(arrows.size() - TAIL, arrows.size());
+        }
+        // The votes between the two messages of a proof usually explain how it came about.
+        int first = shown.first();
+        IntStream.iterate(shown.last(), at -> at > first, at -> at - 1)
+                .filter(at -> arrows.get(at).isVote())
+                .limit(MAX_ELECTION_MESSAGES)
+                .forEach(shown::add);
+    }
+
+    private void show(int from, int to) {
+        IntStream.range(Math.max(0, from), Math.min(arrows.size(), to)).forEach(shown::add);
+    }
+
+    private List<Long> selectMembers() {
+        Stream<Long> involved = shown.stream().map(arrows::get).flatMap(arrow -> Stream.of(arrow.from(), arrow.to()));
+        Stream<Long> others = Stream.concat(
+                arrows.stream().map(Arrow::from),
+                names.names().keySet().stream().sorted().map(MemberId::value));
+        return Stream.concat(involved, others.distinct().limit(MAX_OTHER_MEMBERS))
+                .distinct()
+                .sorted(Comparator.comparing(names::of))
+                .toList();
+    }
+
+    private List<Leadership> findLeaderships() {
+        Map<List<Long>, Leadership> found = new LinkedHashMap<>();
+        for (int at = 0; at < arrows.size(); at++) {
+            Arrow arrow = arrows.get(at);
+            if (arrow.isFromLeader() && members.contains(arrow.from())) {
+                found.merge(
+                        List.of(arrow.from(), arrow.term()),
+                        new Leadership(arrow.from(), arrow.term(), at, at),
+                        (known, next) -> new Leadership(known.member, known.term, known.first, next.last));
+            }
+        }
+        // Prefer the terms that are closest to the shown messages.
+        return found.values().stream()
+                .sorted(Comparator.comparingInt(this::distanceToShown))
+                .limit(MAX_TERMS)
+                .toList();
+    }
+
+    private int distanceToShown(Leadership leadership) {
+        Integer next = shown.ceiling(leadership.first);
+        return next == null ? leadership.first - shown.last() : Math.max(0, next - leadership.last);
+    }
+
+    long timeAt(int position) {
+        return arrows.get(position).epochMillis();
+    }
+
+    /** Formats a time relative to the start of the trace. */
+    String elapsed(long epochMillis) {
+        return String.format(Locale.ROOT, "%.3f s", (epochMillis - startMillis) / 1000.0);
+    }
+}

@@ -1,5 +1,0 @@
-/** Fault injection for messages that pass through a sidecar or relay. */
-@NullMarked
-package dev.rafthttp.admin.faults;
-
-import org.jspecify.annotations.NullMarked;

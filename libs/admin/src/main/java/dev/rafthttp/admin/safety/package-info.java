@@ -1,5 +1,0 @@
-/** Checks Raft's safety properties in the messages that pass through a sidecar or relay. */
-@NullMarked
-package dev.rafthttp.admin.safety;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The records of a trace, and the space-time diagram that is drawn from them. */
-@NullMarked
-package dev.rafthttp.admin.trace;
-
-import org.jspecify.annotations.NullMarked;
