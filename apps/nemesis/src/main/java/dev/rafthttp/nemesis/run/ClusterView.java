@@ -3,6 +3,8 @@ package dev.rafthttp.nemesis.run;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.nemesis.trace.Leaders;
+import dev.rafthttp.nemesis.trace.Leaders.Leadership;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -14,11 +16,11 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What the messages reveal about one Raft group, the one with the lowest ID. A message may be dropped after it is seen,
@@ -43,10 +45,11 @@ final class ClusterView {
 
     @GuardedBy("this") private long misnumberedAppends;
 
-    @GuardedBy("this") private @Nullable Leadership current;
+    /** Its times are those of the clock. */
+    @GuardedBy("this") private Leaders leaders = new Leaders(1);
 
-    /** The leaders of the highest term. openraft can have several, of which only the last gets responses. */
-    @GuardedBy("this") private final Map<MemberId, Leadership> leaders = new HashMap<>();
+    /** The progress of each leader of the highest term. */
+    @GuardedBy("this") private final Map<MemberId, Replication> replications = new HashMap<>();
 
     @GuardedBy("this") private final Map<MemberId, Campaign> campaigns = new HashMap<>();
 
@@ -94,22 +97,14 @@ final class ClusterView {
     /** A member's latest request for votes or pre-votes. */
     record Campaign(MessageType type, long term) {}
 
-    private static final class Leadership {
-        final MemberId id;
-        final long term;
+    private static final class Replication {
         final Map<MemberId, Long> matched = new HashMap<>();
         final Set<MemberId> following = new HashSet<>();
         final Map<MemberId, Long> rejecting = new HashMap<>();
         long commit;
         long firstIndex;
         long lastIndex;
-        long lastSentNanos;
         boolean hasSentUnreadable;
-
-        Leadership(MemberId id, long term) {
-            this.id = id;
-            this.term = term;
-        }
     }
 
     ClusterView(RunClock clock) {
@@ -138,7 +133,7 @@ final class ClusterView {
         MemberId from = new MemberId(routed.from());
         MemberId to = new MemberId(routed.to());
         switch (message.getType()) {
-            case MsgApp, MsgHeartbeat -> fromLeader(from, to, message);
+            case MsgApp, MsgHeartbeat, MsgTimeoutNow -> fromLeader(from, to, message);
             case MsgAppResp, MsgHeartbeatResp -> fromFollower(from, to, message);
             case MsgVote, MsgPreVote -> {
                 // A leader must reach a member that campaigns, even if it has never tried.
@@ -161,20 +156,17 @@ final class ClusterView {
 
     @GuardedBy("this") private void fromLeader(MemberId from, MemberId to, Message message) {
         long term = message.getTerm();
-        if (SafetyChecker.isUnchecked(message) || !markSeen(from) || !markSeen(to)) {
+        if (!Leaders.isFromLeader(message) || !markSeen(from) || !markSeen(to)) {
             return;
         }
-        if (current == null || term > current.term) {
+        if (leaders.led(from.value(), term, clock.nanoTime())) {
             elections++;
-            current = new Leadership(from, term);
-            leaders.clear();
-            leaders.put(from, current);
+            replications.clear();
         }
-        if (term < current.term) {
+        if (term < leaders.current().orElseThrow().term()) {
             return;
         }
-        Leadership leader = leaders.computeIfAbsent(from, id -> new Leadership(id, term));
-        leader.lastSentNanos = clock.nanoTime();
+        Replication leader = replications.computeIfAbsent(from, any -> new Replication());
         leader.commit = Math.max(leader.commit, message.getCommit());
         // The first commit index after a reset may include entries that have been counted.
         commits += highestCommit == 0 ? 0 : Math.max(0, leader.commit - highestCommit);
@@ -199,11 +191,12 @@ final class ClusterView {
     }
 
     @GuardedBy("this") private void fromFollower(MemberId from, MemberId to, Message message) {
-        Leadership leader = leaders.get(to);
-        if (leader == null || !markSeen(from)) {
+        Leadership leadership = leaders.inHighestTerm(to.value()).orElse(null);
+        Replication leader = replications.get(to);
+        if (leadership == null || leader == null || !markSeen(from)) {
             return;
         }
-        if (message.getReject() || message.getTerm() != leader.term) {
+        if (message.getReject() || message.getTerm() != leadership.term()) {
             leader.rejecting.merge(from, message.getTerm(), Math::max);
             return;
         }
@@ -212,24 +205,29 @@ final class ClusterView {
             leader.rejecting.remove(from);
         }
         leader.following.add(from);
-        current = leader;
+        leaders.followed(leadership);
     }
 
     /** Returns the leader of the highest term that has had one. It may have stepped down since. */
     synchronized Optional<Leader> leader() {
-        return Optional.ofNullable(current)
-                .map(leader -> new Leader(
-                        leader.id,
-                        leader.term,
-                        elections,
-                        leader.commit,
-                        leader.firstIndex,
-                        leader.lastIndex,
-                        leader.hasSentUnreadable,
-                        Duration.ofNanos(clock.nanoTime() - leader.lastSentNanos),
-                        Map.copyOf(leader.matched),
-                        Set.copyOf(leader.following),
-                        Map.copyOf(leader.rejecting)));
+        Leadership current = leaders.current().orElse(null);
+        if (current == null) {
+            return Optional.empty();
+        }
+        MemberId id = new MemberId(current.member());
+        Replication leader = Objects.requireNonNull(replications.get(id));
+        return Optional.of(new Leader(
+                id,
+                current.term(),
+                elections,
+                leader.commit,
+                leader.firstIndex,
+                leader.lastIndex,
+                leader.hasSentUnreadable,
+                Duration.ofNanos(clock.nanoTime() - current.last()),
+                Map.copyOf(leader.matched),
+                Set.copyOf(leader.following),
+                Map.copyOf(leader.rejecting)));
     }
 
     /** Returns, in ID order, how long ago each member last sent or was sent a request or a response. */
@@ -280,7 +278,7 @@ final class ClusterView {
 
     /** Forgets who has responded and campaigned, so that later queries show only what happens from now on. */
     synchronized void forgetActivity() {
-        for (Leadership leader : leaders.values()) {
+        for (Replication leader : replications.values()) {
             leader.following.clear();
             leader.rejecting.clear();
             leader.hasSentUnreadable = false;
@@ -291,9 +289,9 @@ final class ClusterView {
     /** Forgets everything but the counts, because the members may start over with lower terms and shorter logs. */
     synchronized void reset() {
         group = -1;
-        current = null;
+        leaders = new Leaders(1);
         highestCommit = 0;
-        leaders.clear();
+        replications.clear();
         campaigns.clear();
         lastSeenNanos.clear();
     }

@@ -9,7 +9,6 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.safety.SafetyChecker;
 import java.util.Comparator;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -36,12 +35,12 @@ record Arrow(
         long commit,
         boolean isRejection,
         boolean isUnchecked,
+        boolean isFromLeader,
         @Nullable FaultAction fault) {
 
     static final Comparator<Arrow> BY_TIME =
             Comparator.comparingLong(Arrow::epochMillis).thenComparingLong(Arrow::sequence);
 
-    private static final Set<String> LEADER_TYPES = Set.of("MsgApp", "MsgHeartbeat", "MsgTimeoutNow");
     private static final Map<String, FaultAction> FAULTS =
             Stream.of(FaultAction.values()).collect(Collectors.toMap(FaultAction::label, action -> action));
 
@@ -66,11 +65,8 @@ record Arrow(
                 message.getCommit(),
                 message.getReject(),
                 SafetyChecker.isUnchecked(message),
+                Leaders.isFromLeader(message),
                 sent.fault().map(FAULTS::get).orElse(null));
-    }
-
-    boolean isFromLeader() {
-        return term != 0 && !isUnchecked && LEADER_TYPES.contains(type);
     }
 
     boolean isVote() {

@@ -176,8 +176,9 @@ final class MessageChart {
         }
     }
 
-    private void drawLeadership(Scene.Leadership leadership) {
-        NavigableMap<Integer, Integer> during = rows.subMap(leadership.first(), true, leadership.last(), true);
+    private void drawLeadership(Leaders.Leadership leadership) {
+        NavigableMap<Integer, Integer> during =
+                rows.subMap((int) leadership.first(), true, (int) leadership.last(), true);
         if (!during.isEmpty()) {
             int top = Collections.min(during.values()) - ROW / 2;
             int bottom = Collections.max(during.values()) + ROW / 2;

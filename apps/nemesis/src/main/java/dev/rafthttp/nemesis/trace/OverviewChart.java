@@ -52,9 +52,9 @@ final class OverviewChart {
         }
     }
 
-    private void drawLeadership(Scene.Leadership leadership) {
-        int left = x(scene.timeAt(leadership.first()));
-        int width = Math.max(3, x(scene.timeAt(leadership.last())) - left);
+    private void drawLeadership(Leaders.Leadership leadership) {
+        int left = x(scene.timeAt((int) leadership.first()));
+        int width = Math.max(3, x(scene.timeAt((int) leadership.last())) - left);
         int y = y(leadership.member());
         String term = Long.toUnsignedString(leadership.term());
         svg.box("leader", left, y - 8, width, 16, "leader of term " + term);

@@ -1,13 +1,12 @@
 package dev.rafthttp.nemesis.trace;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.nemesis.trace.Leaders.Leadership;
 import dev.rafthttp.nemesis.trace.TraceRecord.StepChange;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.LongSummaryStatistics;
-import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
@@ -32,13 +31,12 @@ final class Scene {
     final List<Proof> proofs;
     final MemberNames names;
     final NavigableSet<Integer> shown = new TreeSet<>();
+    /** Their times are positions. */
     final List<Leadership> leaderships;
+
     final List<Long> members;
     final long startMillis;
     final long endMillis;
-
-    /** The positions of the first and last message that a member sent as the leader of a term. */
-    record Leadership(long member, long term, int first, int last) {}
 
     /** The arrows and the steps are sorted by time, and there is at least one arrow. */
     Scene(List<Arrow> arrows, List<StepChange> steps, List<Proof> proofs, MemberNames names) {
@@ -88,26 +86,23 @@ final class Scene {
     }
 
     private List<Leadership> findLeaderships() {
-        Map<List<Long>, Leadership> found = new LinkedHashMap<>();
+        Leaders leaders = new Leaders(Integer.MAX_VALUE);
         for (int at = 0; at < arrows.size(); at++) {
             Arrow arrow = arrows.get(at);
             if (arrow.isFromLeader() && members.contains(arrow.from())) {
-                found.merge(
-                        List.of(arrow.from(), arrow.term()),
-                        new Leadership(arrow.from(), arrow.term(), at, at),
-                        (known, next) -> new Leadership(known.member, known.term, known.first, next.last));
+                leaders.led(arrow.from(), arrow.term(), at);
             }
         }
         // Prefer the terms that are closest to the shown messages.
-        return found.values().stream()
-                .sorted(Comparator.comparingInt(this::distanceToShown))
+        return leaders.all().stream()
+                .sorted(Comparator.comparingLong(this::distanceToShown))
                 .limit(MAX_TERMS)
                 .toList();
     }
 
-    private int distanceToShown(Leadership leadership) {
-        Integer next = shown.ceiling(leadership.first);
-        return next == null ? leadership.first - shown.last() : Math.max(0, next - leadership.last);
+    private long distanceToShown(Leadership leadership) {
+        Integer next = shown.ceiling((int) leadership.first());
+        return next == null ? leadership.first() - shown.last() : Math.max(0, next - leadership.last());
     }
 
     long timeAt(int position) {
