@@ -37,7 +37,7 @@ EXIT_STOPPED = 3
 class Node(sidecar.Handler):
     """A cluster member. Its state is confined to the event loop."""
 
-    def __init__(self, options, on_applied=lambda entry: None):
+    def __init__(self, options, on_applied=lambda index, state: None):
         self.on_applied = on_applied
         self.storage = Storage(options.data)
         self.raft = Raft(options.id, self.storage)
@@ -173,13 +173,13 @@ class Node(sidecar.Handler):
                 log.info("restored snapshot at index %d", snapshot.index)
         for entry in self.storage.entries(self.raft.applied + 1, self.storage.commit):
             self.raft.applied = entry.index
-            self.on_applied(entry)
             if entry.data:  # Skip the empty entry that each new leader appends.
                 request_id, *command = json.loads(entry.data)
                 result = self.apply(command)
                 if request_id in self.waiting:
                     request, _ = self.waiting.pop(request_id)
                     request.succeed(result)
+            self.on_applied(entry.index, self.state)
         applied = self.raft.applied
         if applied >= snapshot.index + SNAPSHOT_EVERY:
             self.storage.compact(Snapshot(applied, self.storage.term_at(applied), json.dumps(self.state).encode()))

@@ -33,6 +33,7 @@ class Message:
     reject_hint: int = 0
     entries: list[Entry] = field(default_factory=list)
     snapshot: Snapshot | None = None
+    context: bytes = b""
 
 
 _ENTRY_TYPES = ["EntryNormal", "EntryConfChange", "EntryConfChangeV2"]
@@ -41,7 +42,7 @@ _MESSAGE_TYPES = {2: "MsgProp", 3: "MsgApp", 4: "MsgAppResp", 5: "MsgVote", 6: "
                   17: "MsgPreVote", 18: "MsgPreVoteResp"}
 _TYPE_NUMBERS = {name: number for number, name in _MESSAGE_TYPES.items()}
 _NUMBERS = {2: "to", 3: "sender", 4: "term", 5: "log_term", 6: "index", 8: "commit", 10: "reject", 11: "reject_hint"}
-_TYPE, _ENTRIES, _SNAPSHOT = 1, 7, 9
+_TYPE, _ENTRIES, _SNAPSHOT, _CONTEXT = 1, 7, 9, 12
 
 
 def encode(message: Message) -> bytes:
@@ -52,7 +53,7 @@ def encode(message: Message) -> bytes:
                              + _field(4, e.data)) for e in message.entries)
     if snapshot := message.snapshot:
         encoded += _field(_SNAPSHOT, _field(2, _field(2, snapshot.index) + _field(3, snapshot.term)))
-    return encoded
+    return encoded + (_field(_CONTEXT, message.context) if message.context else b"")
 
 
 def decode(encoded: bytes) -> Message:
@@ -60,7 +61,7 @@ def decode(encoded: bytes) -> Message:
     try:
         pairs = list(_parse(encoded))
         fields = dict(pairs)
-        message = Message(_MESSAGE_TYPES[fields.get(_TYPE, 0)],
+        message = Message(_MESSAGE_TYPES[fields.get(_TYPE, 0)], context=bytes(fields.get(_CONTEXT, b"")),
                           **{name: int(fields.get(number, 0)) for number, name in _NUMBERS.items()})
         for e in (dict(_parse(value)) for number, value in pairs if number == _ENTRIES):
             message.entries.append(Entry(bytes(e.get(4, b"")), _ENTRY_TYPES[e.get(1, 0)], e.get(2, 0), e.get(3, 0)))

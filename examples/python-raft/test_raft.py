@@ -2,7 +2,9 @@
 
 import asyncio
 import hashlib
+import json
 import os
+import random
 import tempfile
 import unittest
 from argparse import Namespace
@@ -51,8 +53,9 @@ class Nodes:
         self.cluster, self.data, self.running = cluster, data, {}
 
     async def start(self, name):
-        def report(entry):
-            self.cluster.report_applied(name, entry.index, hashlib.sha256(entry.data).hexdigest())
+        def report(index, state):
+            digest = hashlib.sha256(json.dumps(state, sort_keys=True).encode()).hexdigest()
+            self.cluster.report_applied(name, index, digest)
 
         member = next(each for each in self.cluster.members if each.name == name)
         urls = {f"{each.id:x}": each.peer_url for each in self.cluster.members}
@@ -71,5 +74,6 @@ class Nodes:
         """Writes to every node, because a leader that has been replaced may not know it."""
         while True:
             for node, _ in self.running.values():
-                node.submit(Request(["put", "key", "value"]))
+                # Each write changes the state, so that a member's digests reveal an entry that it got wrong.
+                node.submit(Request(["put", f"key{random.randrange(10)}", str(random.random())]))
             await asyncio.sleep(0.01)

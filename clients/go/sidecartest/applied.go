@@ -22,6 +22,9 @@ type report struct {
 	Digest string `json:"digest"`
 }
 
+// A sendFunc sends a batch of reports, and says whether any earlier one was lost.
+type sendFunc func(batch []report, hasLost bool) error
+
 // A reporter queues reports of applied entries from any goroutine, and sends them from its own.
 type reporter struct {
 	queue    chan report
@@ -30,7 +33,7 @@ type reporter struct {
 	result   chan error
 }
 
-func startReporter(send func([]report) error) *reporter {
+func startReporter(send sendFunc) *reporter {
 	r := &reporter{queue: make(chan report, maxQueuedReports), result: make(chan error)}
 	go func() { r.result <- r.run(send) }()
 	return r
@@ -47,7 +50,7 @@ func (r *reporter) add(applied report) {
 	}
 }
 
-func (r *reporter) run(send func([]report) error) (err error) {
+func (r *reporter) run(send sendFunc) (err error) {
 	for {
 		// Read before the queue's length, so that the last batch includes every report that preceded close.
 		isClosed := r.isClosed.Load()
@@ -56,7 +59,7 @@ func (r *reporter) run(send func([]report) error) (err error) {
 			batch[i] = <-r.queue
 		}
 		if len(batch) > 0 {
-			err = cmp.Or(err, send(batch))
+			err = cmp.Or(err, send(batch, err != nil || r.dropped.Load() > 0))
 		}
 		if len(batch) < maxReportsPerRequest {
 			if isClosed {

@@ -4,9 +4,10 @@ import "testing"
 
 func TestReporterDropsInsteadOfBlockingAndFlushesAtClose(t *testing.T) {
 	const total = 2 * maxQueuedReports
-	release, sent := make(chan struct{}), 0
-	r := startReporter(func(batch []report) error {
+	release, sent, toldOfLoss := make(chan struct{}), 0, false
+	r := startReporter(func(batch []report, hasLost bool) error {
 		<-release
+		toldOfLoss = hasLost
 		if sent += len(batch); len(batch) > maxReportsPerRequest {
 			t.Errorf("got a batch of %d reports", len(batch))
 		}
@@ -20,7 +21,7 @@ func TestReporterDropsInsteadOfBlockingAndFlushesAtClose(t *testing.T) {
 	err := r.close()
 	r.add(report{})
 
-	if dropped := int(r.dropped.Load()); err != nil || dropped == 0 || sent+dropped != total {
+	if dropped := int(r.dropped.Load()); err != nil || dropped == 0 || !toldOfLoss || sent+dropped != total {
 		t.Fatalf("sent %d and dropped %d of %d reports, with error %v", sent, dropped, total, err)
 	}
 }

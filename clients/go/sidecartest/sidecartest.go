@@ -72,8 +72,8 @@ func Start(t testing.TB, names ...string) *Cluster {
 		t.Fatal(err)
 	}
 	c := &Cluster{URL: started.URL, t: t, process: started}
-	c.reporter = startReporter(func(batch []report) error {
-		_, err := started.request("POST", "/v1/nemesis/applied", map[string]any{"applied": batch})
+	c.reporter = startReporter(func(batch []report, hasLost bool) error {
+		_, err := started.request("POST", "/v1/nemesis/applied", map[string]any{"applied": batch, "lost": hasLost})
 		return err
 	})
 	t.Cleanup(c.close)
@@ -139,7 +139,8 @@ func (c *Cluster) IgnoreProperty(name string) {
 }
 
 // ReportApplied reports that the member's node has applied the entry at index. The digest, of 1 to 128 characters,
-// identifies the entry or the resulting state. Two different digests for one index are a safety violation.
+// identifies the resulting state. Two different digests for one index are a safety violation. Once any member reports,
+// every voter must.
 //
 // Any goroutine may call it, even after the test has ended. It never blocks: while 65,536 reports are queued, it drops
 // further ones, and a warning counts them. An invalid report fails the test at its end.

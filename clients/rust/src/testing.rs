@@ -136,7 +136,10 @@ impl Cluster {
         let reporter = Reporter::new();
         let (queue, api) = (reporter.clone(), process.clone());
         let report_sender = Some(thread::spawn(move || {
-            queue.run(|batch| api.request("POST /v1/nemesis/applied", &json!({"applied": batch}).to_string()).map(drop))
+            queue.run(|batch, has_lost| {
+                let body = json!({"applied": batch, "lost": has_lost});
+                api.request("POST /v1/nemesis/applied", &body.to_string()).map(drop)
+            })
         }));
         Cluster { url: text(&started["url"]), members: members.collect(), process, reporter, report_sender }
     }
@@ -184,7 +187,8 @@ impl Cluster {
     }
 
     /// Reports that the member's node has applied the entry at `index`. The digest, of 1 to 128 characters, identifies
-    /// the entry or the resulting state. Two different digests for one index are a safety violation.
+    /// the resulting state. Two different digests for one index are a safety violation. Once any member reports, every
+    /// voter must.
     ///
     /// It never blocks: while 65,536 reports are queued, it drops further ones, and a warning counts them. An invalid
     /// report causes a panic when the cluster is dropped.

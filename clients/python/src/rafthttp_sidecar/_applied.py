@@ -43,7 +43,8 @@ class AppliedReports:
             while not self._queue.empty() and not self._process.is_stopped:
                 batch = [self._queue.get() for _ in range(min(_BATCH, self._queue.qsize()))]
                 try:
-                    self._process.request("POST", "/v1/nemesis/applied", {"applied": batch})
+                    has_lost = self._has_overflowed or self._error is not None
+                    self._process.request("POST", "/v1/nemesis/applied", {"applied": batch, "lost": has_lost})
                 except (RuntimeError, TypeError, ValueError) as error:
                     self._error = self._error or error
 

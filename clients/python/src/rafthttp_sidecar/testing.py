@@ -65,8 +65,8 @@ class Cluster:
     def report_applied(self, name: str, index: int, digest: str) -> None:
         """Reports that a member has applied an entry. Two digests for one index violate state machine safety.
 
-        The digest is of the entry, or of the state after it, and has 1 to 128 characters. Any thread may call this. It
-        never blocks, so `close` raises the error for an invalid report.
+        The digest is of the state after the entry, and has 1 to 128 characters. Any thread may call this. It never
+        blocks, so `close` raises the error for an invalid report. Once any member reports, every voter must.
         """
         self._applied.add({"member": name, "index": index, "digest": digest})
 

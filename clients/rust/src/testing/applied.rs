@@ -39,17 +39,19 @@ impl Reporter {
         }
     }
 
-    /// Sends batches until the queue is closed and empty. Returns the first error.
-    pub(super) fn run(&self, mut send: impl FnMut(Vec<Value>) -> io::Result<()>) -> io::Result<()> {
+    /// Sends batches, each with whether a report has been lost, until the queue is closed and empty.
+    /// Returns the first error.
+    pub(super) fn run(&self, mut send: impl FnMut(Vec<Value>, bool) -> io::Result<()>) -> io::Result<()> {
         let to_json = |(member, index, digest)| json!({"member": member, "index": index, "digest": digest});
-        let mut result = Ok(());
+        let mut result: io::Result<()> = Ok(());
         loop {
             let mut queue = self.lock();
             let (count, is_closed) = (queue.reports.len().min(MAX_PER_REQUEST), queue.is_closed);
             let batch = Vec::from_iter(queue.reports.drain(..count));
+            let has_lost = queue.dropped > 0 || result.is_err();
             drop(queue);
             if count > 0 {
-                result = result.and(send(batch.into_iter().map(to_json).collect()));
+                result = result.and(send(batch.into_iter().map(to_json).collect(), has_lost));
             }
             if count < MAX_PER_REQUEST {
                 if is_closed {
@@ -82,7 +84,8 @@ mod tests {
         (0..MAX_QUEUED + 3).for_each(|_| reporter.report_applied("a", 1, "x"));
         assert_eq!(reporter.close(), 3);
 
-        let result = reporter.run(|batch| {
+        let result = reporter.run(|batch, has_lost| {
+            assert!(has_lost);
             reporter.report_applied("a", 1, "after close");
             sizes.push(batch.len());
             Ok(())

@@ -135,11 +135,16 @@ public final class RaftCluster extends RaftNetwork implements AutoCloseable {
      * I/O, so the node may call it from its own thread.
      *
      * @param index the unsigned index of the log entry
-     * @param digest a digest of that entry, or of the state after it, with 1 to 128 characters
+     * @param digest a digest of the state after that entry, with 1 to 128 characters
      * @throws IllegalArgumentException if the digest is empty or too long
      */
     public void reportApplied(String member, long index, String digest) {
         nemesis().applied(id(member), index, digest);
+    }
+
+    /** Lets a run pass although a voter reports no applied entries while others do, as a witness would. */
+    public void ignoreStateMachineProgress() {
+        nemesis().ignore("state-machine-progress");
     }
 
     @Override

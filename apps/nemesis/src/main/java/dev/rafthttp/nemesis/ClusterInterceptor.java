@@ -61,8 +61,8 @@ final class ClusterInterceptor implements Interceptor, SessionListener {
     }
 
     @Override
-    public void statedMembership(MemberId member, Set<MemberId> voters) {
-        nemesis.statedVoters(member, voters);
+    public void statedMembership(MemberId member, Set<MemberId> voters, Set<MemberId> learners) {
+        nemesis.statedMembership(member, voters, learners);
     }
 
     /** Passes a message to whichever node its recipient has now, past the fault rules. */

@@ -93,9 +93,11 @@ public final class FaultTesting implements Interceptor, Endpoints {
 
     private void observe(RoutedMessage routed) {
         observer.accept(routed.message());
-        // The nemesis comes first, so that its trace has the evidence of a violation.
-        nemesis.ifPresent(present -> present.observe(routed));
-        safety.ifPresent(watch -> watch.observe(routed));
+        if (nemesis.isPresent()) {
+            nemesis.get().observe(routed);
+        } else {
+            safety.ifPresent(watch -> watch.observe(routed));
+        }
     }
 
     @Override

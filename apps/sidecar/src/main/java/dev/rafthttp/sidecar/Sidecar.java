@@ -185,9 +185,9 @@ public final class Sidecar implements Service {
                 names,
                 options.cluster().dialect(),
                 options.transport().encoding().checksums(),
-                voters -> {
+                (voters, learners) -> {
                     instruments.raft().voters(voters);
-                    sessions.statedMembership(member, voters);
+                    sessions.statedMembership(member, voters, learners);
                 });
         Outgoing outgoing = new Outgoing(
                 member, peers, internals, instruments, options.transport().maxMessageBytes(), peerLimits, this::unsent);

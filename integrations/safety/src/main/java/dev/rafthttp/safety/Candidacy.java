@@ -1,8 +1,10 @@
 package dev.rafthttp.safety;
 
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -15,8 +17,8 @@ final class Candidacy {
     /** Its vote request with the most up-to-date log. Requests differ only if it restarted in between. */
     @Nullable Request request;
 
-    /** The members that have received its request, and have not responded. */
-    final Set<MemberHistory> pendingVoters = new HashSet<>();
+    /** The members that have received its request and have not responded, once for each copy of it. */
+    final List<MemberHistory> pendingVoters = new ArrayList<>();
 
     /** The members whose votes it may count, including itself. */
     final Set<MemberHistory> votes = new HashSet<>();
@@ -59,11 +61,17 @@ final class Candidacy {
         /** The highest index that the leader may regard as acknowledged. An upper bound. */
         long matchIndex;
 
-        /** Its highest unambiguous acknowledgement. A lower bound. */
+        /**
+         * The highest entry that it must have stored. A lower bound. For the leader itself, the proof is a commit that
+         * needed its own replica.
+         */
         @Nullable Acknowledgement acknowledged;
 
         /** The value of {@link #acknowledged} at its last restart. */
         @Nullable Acknowledgement acknowledgedAtRestart;
+
+        /** Whether its responses to the vote requests of earlier terms can no longer be waiting for a write. */
+        boolean hasSettledVotes;
 
         /** It has received the leader's log up to this index. */
         long verifiedIndex;
@@ -95,6 +103,15 @@ final class Candidacy {
                 base = previous;
             }
         }
+    }
+
+    /** Returns the highest index that all known voters may have, and at least one follower. */
+    long matchedByAllVoters() {
+        return member.voters().stream()
+                .filter(voter -> !voter.equals(member))
+                .mapToLong(voter -> follower(voter).matchIndex)
+                .min()
+                .orElseGet(() -> matchedBy(2));
     }
 
     /** Returns the highest index that so many members may have, counting the leader. There must be at least two. */

@@ -81,18 +81,25 @@ public final class HistoryChecker {
         this.listener = listener;
     }
 
-    /** Checks a message that a member has sent to the envelope's peer. */
-    public void sent(MemberId sender, Envelope envelope, long timeMillis) {
+    /**
+     * Checks a message that a member has sent to the envelope's peer.
+     *
+     * @return false for a vote that may be the response to a request of an earlier term than it states. Withhold it from
+     *     a {@link SafetyChecker}, which would take it for a vote in that term
+     */
+    public boolean sent(MemberId sender, Envelope envelope, long timeMillis) {
+        boolean isUnambiguous = true;
         List<SafetyViolation> found;
         synchronized (this) {
             MemberHistory from = members.get(sender);
             MemberHistory to = members.get(envelope.peer());
             if (from != null && to != null && isFollowed(envelope)) {
-                rules.sent(from, to, envelope.message(), Seen.of(envelope.message(), timeMillis));
+                isUnambiguous = rules.sent(from, to, envelope.message(), Seen.of(envelope.message(), timeMillis));
             }
             found = violations.drainPending();
         }
         found.forEach(listener);
+        return isUnambiguous;
     }
 
     /** Records a message that a member has sent, and that the envelope's peer is about to receive. */
@@ -136,8 +143,14 @@ public final class HistoryChecker {
         }
     }
 
-    /** Records whom a member now regards as the voters. This is optional, and only serves to notice changes. */
-    public synchronized void statedVoters(MemberId member, Set<MemberId> voters) {
+    /**
+     * Records whom a member now regards as voters and as learners. This is optional. It serves to notice changes, and
+     * keeps a learner that responds to vote requests from being counted as a voter.
+     */
+    public synchronized void statedMembership(MemberId member, Set<MemberId> voters, Set<MemberId> learners) {
+        for (MemberHistory each : members.values()) {
+            each.isLearner |= learners.contains(each.id);
+        }
         MemberHistory history = members.get(member);
         if (history != null) {
             history.statedVoters = Set.copyOf(voters);
@@ -148,7 +161,7 @@ public final class HistoryChecker {
      * Checks what a member has applied. Reports may be late, repeated or missing.
      *
      * @param index the unsigned index of the log entry
-     * @param digest a digest of that entry, or of the state after it
+     * @param digest a digest of the state after that entry
      * @throws IllegalArgumentException if the digest is empty, or longer than {@link #MAX_DIGEST_LENGTH}
      */
     public void applied(MemberId member, long index, String digest, long timeMillis) {

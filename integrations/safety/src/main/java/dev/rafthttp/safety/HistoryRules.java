@@ -17,6 +17,7 @@ import dev.rafthttp.safety.Candidacy.Follower;
 import dev.rafthttp.safety.Coverage.Suspension;
 import dev.rafthttp.safety.HistoryChecker.Start;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The order in which a node's messages leave proves nothing. The rules rely on three other things: a message is
  * delivered before it has an effect, a member's term only grows, and a restart separates two processes. Whatever is
  * ambiguous counts in the sender's favor: it can justify a later message, but is never evidence against one.
+ *
+ * <p>docs/guides/safety-checker.md lists what each rule assumes beyond the Raft paper. Keep that list complete.
  */
 final class HistoryRules {
     private final Violations violations;
@@ -43,9 +46,23 @@ final class HistoryRules {
     /** Whether vote requests state the candidate's log. Until then, an empty log may be a field that is not set. */
     private boolean requestsStateLog;
 
-    /** A committed entry that a member has acknowledged, and therefore has to keep. */
+    /** A committed entry that a member has promised or counted, and therefore has to keep. */
     private record KeptEntry(LogPosition position, Acknowledgement proof) {
+        /** Returns whether the member is the leader that counted its own replica. */
+        private boolean isLeaders() {
+            return proof.seen().type() != MessageType.MsgAppResp;
+        }
+
+        String verb() {
+            return isLeaders() ? "counted its own replica of" : "acknowledged";
+        }
+
         Observation toObservation() {
+            if (isLeaders()) {
+                return proof.seen()
+                        .toObservation(
+                                "sender announces commit index " + proof.index() + ", which needs its own replica");
+            }
             return proof.seen()
                     .toObservation("sender has entry " + proof.index() + "; the leader announced commit index "
                             + position.index() + " or higher");
@@ -57,7 +74,8 @@ final class HistoryRules {
         this.coverage = coverage;
     }
 
-    void sent(MemberHistory from, MemberHistory to, Message message, Seen seen) {
+    /** Returns false for a vote that may be the response to a request of an earlier term than it states. */
+    boolean sent(MemberHistory from, MemberHistory to, Message message, Seen seen) {
         boolean isReliable = !SafetyChecker.isUnchecked(message) && elections.isRetained(seen.term());
         if (seen.term() > 0 && !elections.isRetained(seen.term())) {
             coverage.suspend(Suspension.OLD_TERM);
@@ -77,7 +95,9 @@ final class HistoryRules {
                 }
                 detectMembershipChange(message);
             }
-            case MsgVoteResp -> respondedToCandidate(from, to, message, seen, isReliable);
+            case MsgVoteResp -> {
+                return respondedToCandidate(from, to, message, seen, isReliable);
+            }
             case MsgAppResp, MsgHeartbeatResp -> {
                 if (!message.getReject()) {
                     acknowledged(from, to, message, seen, isReliable);
@@ -88,6 +108,7 @@ final class HistoryRules {
                 // one.
             }
         }
+        return true;
     }
 
     void delivered(MemberHistory from, MemberHistory to, Message message, Seen seen) {
@@ -116,6 +137,7 @@ final class HistoryRules {
         } else if (start == Start.UNKNOWN) {
             return;
         }
+        settleVotes(member, Long.MAX_VALUE);
         member.storedTermAtRestart = member.storedTerm;
         asFollower.forEach(follower -> follower.acknowledgedAtRestart = follower.acknowledged);
     }
@@ -125,7 +147,8 @@ final class HistoryRules {
     private void requestedVote(MemberHistory candidate, MemberHistory voter, Message request, Seen seen) {
         LogPosition last = LogPosition.of(request);
         requestsStateLog |= last.index() > 0 && last.term() > 0;
-        candidate.voters.add(voter.id);
+        candidate.hasVoted = true;
+        candidate.electorate.add(voter);
         if (seen.type() == MessageType.MsgVote) {
             candidate.firstNewTerm = Math.min(candidate.firstNewTerm, seen.term());
             elections.of(candidate, seen.term()).recordRequest(last, seen);
@@ -152,7 +175,7 @@ final class HistoryRules {
             report(
                     DURABLE_LOG,
                     "figure 2",
-                    "lost the committed entry " + kept.position.index() + " after it had acknowledged it",
+                    "lost the committed entry " + kept.position.index() + " after it had " + kept.verb() + " it",
                     kept.toObservation(),
                     request.toObservation("sender's log ends with " + last));
         }
@@ -200,27 +223,46 @@ final class HistoryRules {
 
     // Voters.
 
-    private void respondedToCandidate(
+    /** Returns false for a vote that may be the response to a request of an earlier term. */
+    private boolean respondedToCandidate(
             MemberHistory voter, MemberHistory candidate, Message response, Seen seen, boolean isReliable) {
         Candidacy candidacy = elections.of(candidate, seen.term());
-        boolean matchesRequest = isReliable && candidacy.pendingVoters.remove(voter);
-        if (response.getReject()) {
-            return;
-        }
-        // A Raft that matches responses to calls may fill in the term before it adopts the candidate's.
-        List<Candidacy> possible = elections
+        List<Candidacy> pending = elections
                 .candidacies()
                 .filter(asked -> asked.member.equals(candidate) && asked.pendingVoters.contains(voter))
-                .filter(asked -> !matchesRequest || asked.term > seen.term())
                 .toList();
-        if (!matchesRequest || !possible.isEmpty()) {
-            possible.forEach(asked -> asked.votes.add(voter));
-            return;
+        // A Raft that matches responses to calls may fill in the term after a slow write, or before it adopts the
+        // candidate's. The response can then belong to any of the pending requests.
+        Optional<Candidacy> earlier =
+                pending.stream().filter(asked -> asked.term < seen.term()).findFirst();
+        if (response.getReject()) {
+            if (isReliable && !candidacy.pendingVoters.remove(voter)) {
+                earlier.ifPresent(asked -> asked.pendingVoters.remove(voter));
+            }
+            return true;
         }
-        voter.voters.add(candidate.id);
+        voter.hasVoted = true;
+        boolean matchesRequest =
+                isReliable && earlier.orElse(candidacy).pendingVoters.remove(voter) && earlier.isEmpty();
+        if (!matchesRequest || pending.stream().anyMatch(asked -> asked.term > seen.term())) {
+            pending.stream()
+                    .filter(asked -> !matchesRequest || asked.term > seen.term())
+                    .forEach(asked -> asked.votes.add(voter));
+            return earlier.isEmpty();
+        }
+        voter.electorate.add(candidate);
         checkDurableTerm(voter, seen);
         voter.recordStoredTerm(seen);
         checkElectionRestriction(voter, candidacy, seen);
+        return true;
+    }
+
+    /** Records that a member will not respond to the vote requests of earlier terms that it has received so far. */
+    private void settleVotes(MemberHistory voter, long term) {
+        elections
+                .candidacies()
+                .filter(asked -> asked.term < term)
+                .forEach(asked -> asked.pendingVoters.removeIf(voter::equals));
     }
 
     /** Section 5.4.1: a voter denies its vote if its own log is more up to date than the candidate's. */
@@ -235,7 +277,8 @@ final class HistoryRules {
             report(
                     ELECTION_RESTRICTION,
                     "section 5.4.1",
-                    "had acknowledged the committed " + kept.position + ", but voted for a candidate that lacks it",
+                    "had " + kept.verb() + " the committed " + kept.position
+                            + ", but voted for a candidate that lacks it",
                     kept.toObservation(),
                     vote.toObservation("sender votes for a log that ends with " + request.last()));
         }
@@ -245,7 +288,8 @@ final class HistoryRules {
 
     private void led(Candidacy leader, Message message, Seen seen) {
         MemberHistory member = leader.member;
-        if (member.statedVoters != null && !member.statedVoters.containsAll(member.voters)) {
+        if (member.statedVoters != null
+                && !member.voters().stream().allMatch(voter -> member.statedVoters.contains(voter.id))) {
             coverage.suspend(Suspension.MEMBERSHIP_CHANGE);
         }
         if (leader.leads == null) {
@@ -299,7 +343,7 @@ final class HistoryRules {
     /** Section 5.2: a candidate wins if it receives votes from a majority, for the same term. */
     private void checkElectionQuorum(Candidacy leader, Seen seen) {
         MemberHistory member = leader.member;
-        if (leader.term < member.firstNewTerm || member.voters.size() == 1) {
+        if (leader.term < member.firstNewTerm || member.voters().size() == 1) {
             // It may be the only voter, or may resume its term after a restart, as openraft's leaders do.
             coverage.suspend(Suspension.UNSEEN_ELECTION);
             return;
@@ -333,9 +377,18 @@ final class HistoryRules {
                 && leader.member.commitQuorum() > 1
                 && !coverage.has(Suspension.MEMBERSHIP_CHANGE)) {
             checkCommitQuorum(leader, request, seen);
+            recordOwnReplica(leader, seen);
         } else if (index > committable) {
             committable = index;
             decisive = null;
+        }
+    }
+
+    /** A leader need not have stored an entry that enough followers have. Otherwise its commit is a promise. */
+    private static void recordOwnReplica(Candidacy leader, Seen seen) {
+        if (leader.commit >= leader.firstOwnIndex
+                && leader.matchedBy(leader.member.commitQuorum() + 1) < leader.commit) {
+            leader.follower(leader.member).acknowledged = new Acknowledgement(leader.commit, seen);
         }
     }
 
@@ -405,7 +458,8 @@ final class HistoryRules {
         if (!elections.isRetained(seen.term())) {
             return;
         }
-        to.latestAppends.merge(from, seen, (known, next) -> known.term() > next.term() ? known : next);
+        boolean hasEntries = message.getEntriesCount() > 0 || seen.type() == MessageType.MsgSnap;
+        to.appends.computeIfAbsent(from, any -> new ReceivedAppends(seen)).add(seen, lastIndex, hasEntries);
         Follower follower = elections.of(from, seen.term()).follower(to);
         follower.deliveredIndex = Math.max(follower.deliveredIndex, lastIndex);
         if (seen.type() == MessageType.MsgHeartbeat) {
@@ -422,31 +476,35 @@ final class HistoryRules {
         Candidacy leader = elections.of(to, seen.term());
         Acknowledgement acknowledgement = new Acknowledgement(response.getIndex(), seen);
         countReplica(leader, from, acknowledgement);
-        Seen append = from.latestAppends.get(to);
-        if (append != null && (!isReliable || append.term() > seen.term())) {
+        ReceivedAppends appends = from.appends.get(to);
+        if (appends == null) {
+            return;
+        }
+        Seen append = appends.latest();
+        if (!isReliable || append.term() > seen.term()) {
             // As with votes, this may be the response to a request of another term.
             countReplica(elections.of(to, append.term()), from, acknowledgement);
-            return;
+        } else if (seen.type() == MessageType.MsgAppResp
+                // A snapshot's index may only confirm one of its chunks.
+                && response.getIndex() > from.snapshotIndex
+                && appends.promises(seen.term(), response.getIndex())) {
+            promised(leader, from, acknowledgement, append);
         }
-        // Index 0 only informs a stale leader of the term. A snapshot's index may only confirm one of its chunks.
-        if (!isReliable || response.getIndex() <= from.snapshotIndex) {
-            return;
-        }
+    }
+
+    /** Checks a new {@linkplain ReceivedAppends promise}. No other response is evidence against its sender. */
+    private void promised(Candidacy leader, MemberHistory from, Acknowledgement promise, Seen append) {
+        checkDurableTerm(from, promise.seen());
+        from.recordStoredTerm(promise.seen());
+        checkCurrentLeader(leader, from, promise);
+        checkConsistency(leader, from, promise, append);
         Follower follower = leader.follower(from);
-        if (seen.type() == MessageType.MsgHeartbeatResp) {
-            // It may confirm the heartbeat's previous entry, but promises nothing about storage.
-            if (response.getIndex() == follower.heartbeatIndex) {
-                checkConsistency(leader, from, acknowledgement, append);
-            }
-            return;
+        if (follower.acknowledged != null && !follower.hasSettledVotes) {
+            // It has completed two later writes, so it has ignored those requests.
+            follower.hasSettledVotes = true;
+            settleVotes(from, leader.term);
         }
-        checkDurableTerm(from, seen);
-        from.recordStoredTerm(seen);
-        checkCurrentLeader(leader, from, acknowledgement, append);
-        checkConsistency(leader, from, acknowledgement, append);
-        if (follower.acknowledged == null || response.getIndex() > follower.acknowledged.index()) {
-            follower.acknowledged = acknowledgement;
-        }
+        follower.acknowledged = promise;
     }
 
     /** Records what a leader may conclude from a successful response, and what it may then commit. */
@@ -465,9 +523,7 @@ final class HistoryRules {
         follower.matchIndex = index;
         long byQuorum = leader.matchedBy(Math.max(2, leader.member.commitQuorum()));
         // Section 5.4.2 allows an earlier term's entry to be committed once every voter has it.
-        long committed = byQuorum >= leader.firstOwnIndex
-                ? byQuorum
-                : leader.matchedBy(Math.max(2, leader.member.voters.size()));
+        long committed = byQuorum >= leader.firstOwnIndex ? byQuorum : leader.matchedByAllVoters();
         if (committed > committable) {
             committable = committed;
             decisive = new Acknowledgement(committed, response.seen());
@@ -475,37 +531,26 @@ final class HistoryRules {
     }
 
     /** Section 5.1: a member rejects a request with a stale term. */
-    private void checkCurrentLeader(
-            Candidacy recipient, MemberHistory member, Acknowledgement response, @Nullable Seen append) {
+    private void checkCurrentLeader(Candidacy leader, MemberHistory member, Acknowledgement response) {
         coverage.evaluated(CURRENT_LEADER);
-        Follower follower = recipient.follower(member);
-        Observation accepts = response.seen().toObservation("sender acknowledges entry " + response.index());
-        if (recipient.leads == null && append != null && append.term() < recipient.term) {
+        Follower follower = leader.follower(member);
+        if (follower.laterTerm != null
+                && leader.base != null
+                && response.index() > Math.max(follower.timelyIndex, leader.base.index())) {
             report(
                     CURRENT_LEADER,
                     "section 5.1",
-                    "is in term " + recipient.term + ", but acknowledged entries to the leader of term "
-                            + append.term(),
-                    append.toObservation("sender has led no later term"),
-                    accepts);
-        } else if (follower.laterTerm != null
-                && recipient.base != null
-                && response.index() > Math.max(follower.timelyIndex, recipient.base.index())) {
-            report(
-                    CURRENT_LEADER,
-                    "section 5.1",
-                    "acknowledged entry " + response.index() + " in term " + recipient.term
+                    "acknowledged entry " + response.index() + " in term " + leader.term
                             + ", although it received that entry only in term " + follower.laterTerm.term()
                             + " or later",
                     follower.laterTerm.toObservation("sent before the entry arrived"),
-                    accepts);
+                    response.seen().toObservation("sender acknowledges entry " + response.index()));
         }
     }
 
     /** Section 5.3: a successful append means that the follower's log is the leader's, up to the new entries. */
-    private void checkConsistency(
-            Candidacy leader, MemberHistory member, Acknowledgement response, @Nullable Seen append) {
-        if (append == null || leader.base == null || !leader.equals(elections.authorOf(leader.term))) {
+    private void checkConsistency(Candidacy leader, MemberHistory member, Acknowledgement response, Seen append) {
+        if (leader.base == null || !leader.equals(elections.authorOf(leader.term))) {
             return;
         }
         coverage.evaluated(CONSISTENCY_CHECK);

@@ -3,33 +3,38 @@ package dev.rafthttp.safety;
 import dev.rafthttp.MemberId;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What the history shows about one member, across all terms. Compared by identity. Guarded by the checker's lock. */
 final class MemberHistory {
     final MemberId id;
 
-    /**
-     * Itself, and those whom it has asked for a vote or voted for. Unless the membership changes, these are some or all
-     * of the voters, so a quorum of them is never too large.
-     */
-    final Set<MemberId> voters = new HashSet<>();
+    /** Those whom it has asked for a vote, or voted for. */
+    final Set<MemberHistory> electorate = new HashSet<>();
+
+    /** Whether it has campaigned or granted a vote. */
+    boolean hasVoted;
+
+    /** Whether any member has ever declared it a learner. */
+    boolean isLearner;
 
     @Nullable Set<MemberId> statedVoters;
 
     /** The first term that it cannot have won before the history began. */
     long firstNewTerm = Long.MAX_VALUE;
 
-    /** The message with the highest term that it must have stored: a vote, an acknowledgement or a leader's. */
+    /** The message with the highest term that it must have stored: a vote, a promise or a leader's. */
     @Nullable Seen storedTerm;
 
     /** The value of {@link #storedTerm} at its last restart. */
     @Nullable Seen storedTermAtRestart;
 
-    /** The append, heartbeat or snapshot with the highest term that each member has delivered to it. */
-    final Map<MemberHistory, Seen> latestAppends = new HashMap<>();
+    /** What each member has delivered to it as a leader. */
+    final Map<MemberHistory, ReceivedAppends> appends = new HashMap<>();
 
     /** The highest index of a snapshot that it has received. */
     long snapshotIndex;
@@ -42,7 +47,6 @@ final class MemberHistory {
 
     MemberHistory(MemberId id) {
         this.id = id;
-        voters.add(id);
     }
 
     void recordStoredTerm(Seen proof) {
@@ -52,13 +56,23 @@ final class MemberHistory {
         }
     }
 
+    /**
+     * Returns itself and the voters of its electorate. Unless the membership changes, these are some or all of the
+     * voters, so a quorum of them is never too large.
+     */
+    List<MemberHistory> voters() {
+        return Stream.concat(Stream.of(this), electorate.stream().filter(each -> each.hasVoted && !each.isLearner))
+                .distinct()
+                .toList();
+    }
+
     int electionQuorum() {
-        return voters.size() / 2 + 1;
+        return voters().size() / 2 + 1;
     }
 
     /** Half of an even number of voters overlaps every election quorum, and MicroRaft commits with that. */
     int commitQuorum() {
-        return (voters.size() + 1) / 2;
+        return (voters().size() + 1) / 2;
     }
 
     @Override

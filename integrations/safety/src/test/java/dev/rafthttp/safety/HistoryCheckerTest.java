@@ -53,7 +53,7 @@ class HistoryCheckerTest {
     @BeforeEach
     void electFirstLeader() {
         voters.forEach(member -> connect(member, Start.UNKNOWN));
-        elect(A, 2, at(1, 1), B);
+        elect(A, 2, at(1, 1), B, C);
         deliver(append(A, B, 2, at(1, 1), 2, 2).setCommit(1));
     }
 
@@ -80,6 +80,7 @@ class HistoryCheckerTest {
     @Test
     void shouldReportLeaderThatCountsVoteTwice() {
         voters = List.of(A, B, C, D, E);
+        showVoters(D, E);
         elect(B, 3, at(3, 2), C, C);
         send(message(MsgHeartbeat, B, C, 3));
 
@@ -113,6 +114,54 @@ class HistoryCheckerTest {
         send(message(MsgHeartbeat, B, C, 4));
 
         assertLegal(ELECTION_QUORUM);
+    }
+
+    @Test
+    void shouldNotCountMemberAsVoterThatOnlyRejectsOrIgnoresRequests() {
+        voters = List.of(A, B, C, D, E);
+        campaign(B, 3, at(3, 2), C, D, E);
+        deliver(message(MsgVoteResp, D, B, 3).setReject(true));
+        deliver(message(MsgVoteResp, C, B, 3));
+
+        send(message(MsgHeartbeat, B, C, 3));
+
+        assertLegal(ELECTION_QUORUM);
+    }
+
+    @Test
+    void shouldNotCountDeclaredLearnerThatGrantsVotes() {
+        voters = List.of(A, B, C, D);
+        checker.statedMembership(new MemberId(B), ids(A, B, C), ids(D));
+        campaign(B, 3, at(3, 2), C, D);
+        send(message(MsgVoteResp, D, B, 3));
+        deliver(message(MsgVoteResp, C, B, 3));
+
+        send(message(MsgHeartbeat, B, C, 3));
+
+        assertLegal(ELECTION_QUORUM);
+    }
+
+    @Test
+    void shouldWithholdOnlyVoteThatMayRespondToEarlierTerm() {
+        campaign(A, 3, at(3, 2), C);
+        campaign(B, 4, at(3, 2), C);
+        campaign(A, 4, at(3, 2), C);
+        send(message(MsgVoteResp, C, A, 4).setReject(true));
+
+        assertThat(send(message(MsgVoteResp, C, A, 4))).isFalse();
+        assertThat(send(message(MsgVoteResp, C, B, 4))).isTrue();
+        assertThat(send(message(MsgVoteResp, C, A, 4))).isTrue();
+    }
+
+    @Test
+    void shouldTakeRequestAsIgnoredAfterTwoLaterWrites() {
+        campaign(C, 3, at(1, 1), B);
+        elect(A, 4, at(3, 2), B);
+        replicate(append(A, B, 4, at(3, 2), 4));
+        replicate(append(A, B, 4, at(4, 4), 4));
+        campaign(C, 5, at(5, 4), B);
+
+        assertThat(send(message(MsgVoteResp, B, C, 5))).isTrue();
     }
 
     // commit-quorum
@@ -157,6 +206,7 @@ class HistoryCheckerTest {
     @Test
     void shouldAcceptCommitByHalfOfFourVoters() {
         voters = List.of(A, B, C, D);
+        showVoters(D);
         elect(A, 3, at(3, 2), B, C);
         replicate(append(A, B, 3, at(3, 2), 3));
         announce(A, 3, 4);
@@ -246,6 +296,44 @@ class HistoryCheckerTest {
         campaign(B, 3, at(3, 2));
 
         assertLegal(DURABLE_LOG);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 0", "2, 1"})
+    void shouldTakeResponseAsPromiseOnlyIfItCannotBeToEmptyAppend(int responses, int found) {
+        deliver(append(A, B, 2, at(3, 2)));
+        IntStream.range(0, responses).forEach(any -> send(ack(B, A, 2, 3)));
+        replicate(append(A, C, 2, at(1, 1), 2, 2));
+        announce(A, 2, 3);
+        connect(B, Start.RECOVERED);
+
+        campaign(B, 3, at(1, 1));
+
+        assertThat(violations)
+                .extracting(SafetyViolation::property)
+                .hasSize(found)
+                .isSubsetOf(DURABLE_LOG);
+    }
+
+    @Test
+    void shouldReportLeaderThatLosesEntryWhichNeededItsReplica() {
+        commit(3);
+        connect(A, Start.RECOVERED);
+
+        campaign(A, 3, at(1, 1));
+
+        assertViolated(DURABLE_LOG, "a lost the committed entry 3 after it had counted its own replica");
+    }
+
+    @Test
+    void shouldAcceptLeaderThatLosesEntryWhichEnoughFollowersHave() {
+        replicate(append(A, C, 2, at(1, 1), 2, 2));
+        commit(3);
+        connect(A, Start.RECOVERED);
+
+        campaign(A, 3, at(1, 1));
+
+        assertThat(violations).isEmpty();
     }
 
     // durable-term
@@ -341,20 +429,25 @@ class HistoryCheckerTest {
     }
 
     @Test
-    void shouldReportHeartbeatResponseThatConfirmsMissingEntry() {
-        deliver(message(MsgHeartbeat, A, C, 2).setIndex(3).setLogTerm(2));
-        send(message(MessageType.MsgHeartbeatResp, C, A, 2).setIndex(3));
+    void shouldAcceptUncheckedSuccessOfEmptyAppend() {
+        deliver(append(A, C, 2, at(3, 2)));
 
-        assertViolated(CONSISTENCY_CHECK, "never received entry 2");
+        send(ack(C, A, 2, 3));
+
+        assertThat(violations).isEmpty();
     }
 
     // current-leader
 
-    @Test
-    void shouldReportAcknowledgementToLeaderOfEarlierTerm() {
+    @ParameterizedTest
+    @ValueSource(longs = {A, C})
+    void shouldAcceptAcknowledgementThatStatesTermAfterSlowWrite(long successor) {
+        elect(successor, 3, at(1, 1), successor == A ? C : A);
+        deliver(append(successor, B, 3, at(1, 1), 3));
+
         send(ack(B, A, 3, 3));
 
-        assertViolated(CURRENT_LEADER, "b is in term 3, but acknowledged entries to the leader of term 2");
+        assertThat(violations).isEmpty();
     }
 
     @Test
@@ -407,8 +500,8 @@ class HistoryCheckerTest {
     void shouldSuspendNothingForBootstrapEntriesOrReplayedMemberships() {
         replicate(configuration(append(A, C, 2, at(0, 0), 1)));
         connect(A, Start.RECOVERED);
-        checker.statedVoters(new MemberId(A), ids(A));
-        checker.statedVoters(new MemberId(A), ids(A, B, C));
+        checker.statedMembership(new MemberId(A), ids(A), ids());
+        checker.statedMembership(new MemberId(A), ids(A, B, C), ids());
         commit(3);
 
         assertLegal(COMMIT_QUORUM);
@@ -418,7 +511,7 @@ class HistoryCheckerTest {
     @ValueSource(booleans = {false, true})
     void shouldSuspendOnlyQuorumsWhenVotersChange(boolean isStated) {
         if (isStated) {
-            checker.statedVoters(new MemberId(A), ids(A));
+            checker.statedMembership(new MemberId(A), ids(A), ids());
         } else {
             send(configuration(append(A, C, 2, at(3, 2), 2)));
         }
@@ -516,8 +609,13 @@ class HistoryCheckerTest {
         deliver(ack(append.getTo(), append.getFrom(), append.getTerm(), append.getIndex() + append.getEntriesCount()));
     }
 
-    private void send(Message.Builder message) {
-        checker.sent(new MemberId(message.getFrom()), Envelope.of(message.build()), 0);
+    /** Lets members grant a vote that nobody has requested. */
+    private void showVoters(long... members) {
+        LongStream.of(members).forEach(member -> send(message(MsgVoteResp, member, A, 2)));
+    }
+
+    private boolean send(Message.Builder message) {
+        return checker.sent(new MemberId(message.getFrom()), Envelope.of(message.build()), 0);
     }
 
     private void deliver(Message.Builder message) {

@@ -6,8 +6,6 @@ import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.nemesis.trace.Diagram;
 import dev.rafthttp.nemesis.trace.TraceRecord;
-import dev.rafthttp.nemesis.trace.TraceRecord.Connected;
-import dev.rafthttp.nemesis.trace.TraceRecord.Sent;
 import dev.rafthttp.safety.SafetyChecker;
 import dev.rafthttp.safety.SafetyProperty;
 import dev.rafthttp.safety.SafetyReport;
@@ -144,14 +142,9 @@ public final class CheckCommand implements Callable<Integer> {
     }
 
     private void onRecord(TraceRecord record, SafetyChecker checker, HistoryReplay history, Diagram diagram) {
-        history.add(record);
+        history.add(record, checker);
         if (page != null) {
             diagram.add(record);
-        }
-        if (record instanceof Sent sent) {
-            checker.saw(sent.routed().group(), sent.routed().message(), sent.epochMillis());
-        } else if (record instanceof Connected connected) {
-            checker.restarted(connected.member());
         }
     }
 

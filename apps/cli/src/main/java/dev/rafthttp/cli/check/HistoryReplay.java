@@ -5,6 +5,7 @@ import dev.rafthttp.nemesis.trace.TraceRecord;
 import dev.rafthttp.nemesis.trace.TraceRecord.Header;
 import dev.rafthttp.nemesis.trace.TraceRecord.Sent;
 import dev.rafthttp.safety.HistoryChecker;
+import dev.rafthttp.safety.SafetyChecker;
 import dev.rafthttp.safety.SafetyProperty;
 import dev.rafthttp.safety.SafetyViolation;
 import java.util.LinkedHashMap;
@@ -31,7 +32,8 @@ final class HistoryReplay {
         return new HistoryChecker(members, violation -> violations.putIfAbsent(violation.property(), violation));
     }
 
-    void add(TraceRecord record) {
+    /** Also passes the record to the checker of messages, which serves all files. */
+    void add(TraceRecord record, SafetyChecker messages) {
         if (record instanceof Header header && header.events().isPresent()) {
             isHistory = true;
             expectedEvents = header.events();
@@ -39,7 +41,7 @@ final class HistoryReplay {
         } else if (record instanceof TraceRecord.Event event) {
             isHistory |= !(event instanceof Sent);
             events++;
-            event.passTo(checker);
+            event.passTo(messages, checker);
         }
     }
 

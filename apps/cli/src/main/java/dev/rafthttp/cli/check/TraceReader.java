@@ -13,9 +13,10 @@ import dev.rafthttp.nemesis.trace.TraceRecord.Applied;
 import dev.rafthttp.nemesis.trace.TraceRecord.Connected;
 import dev.rafthttp.nemesis.trace.TraceRecord.Delivered;
 import dev.rafthttp.nemesis.trace.TraceRecord.Header;
+import dev.rafthttp.nemesis.trace.TraceRecord.Membership;
+import dev.rafthttp.nemesis.trace.TraceRecord.Repeated;
 import dev.rafthttp.nemesis.trace.TraceRecord.Sent;
 import dev.rafthttp.nemesis.trace.TraceRecord.StepChange;
-import dev.rafthttp.nemesis.trace.TraceRecord.Voters;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.safety.HistoryChecker.Start;
 import java.io.BufferedReader;
@@ -62,6 +63,10 @@ final class TraceReader {
                     records.accept(new Delivered(
                             epochMillis(json, number),
                             routed(json.get("delivered").getAsJsonObject())));
+                } else if (json.has("time") && json.has("repeated")) {
+                    records.accept(new Repeated(
+                            epochMillis(json, number),
+                            routed(json.get("repeated").getAsJsonObject())));
                 } else if (json.has("time") && json.has("member")) {
                     records.accept(memberEvent(json, epochMillis(json, number)));
                 } else if (json.has("time") && json.has("step")) {
@@ -105,9 +110,7 @@ final class TraceReader {
     private static TraceRecord memberEvent(JsonObject line, long epochMillis) {
         MemberId member = MemberId.parse(line.get("member").getAsString());
         if (line.has("voters")) {
-            Set<MemberId> voters = new HashSet<>();
-            line.get("voters").getAsJsonArray().forEach(id -> voters.add(MemberId.parse(id.getAsString())));
-            return new Voters(epochMillis, member, voters);
+            return new Membership(epochMillis, member, ids(line, "voters"), ids(line, "learners"));
         }
         if (line.has("applied")) {
             long index = Long.parseUnsignedLong(line.get("applied").getAsString());
@@ -117,6 +120,14 @@ final class TraceReader {
                 epochMillis,
                 member,
                 Start.valueOf(text(line, "start").orElse("").toUpperCase(Locale.ROOT)));
+    }
+
+    private static Set<MemberId> ids(JsonObject line, String field) {
+        Set<MemberId> ids = new HashSet<>();
+        if (line.has(field)) {
+            line.get(field).getAsJsonArray().forEach(id -> ids.add(MemberId.parse(id.getAsString())));
+        }
+        return ids;
     }
 
     private static long epochMillis(JsonObject line, long lineNumber) throws IOException {

@@ -83,7 +83,8 @@ record FaultPlan(long seed, List<FaultRule> rules) {
                 duration(rule, "delay").orElse(FaultRule.DEFAULT_DELAY),
                 duration(rule, "jitter").orElse(Duration.ZERO),
                 positive(rule, "bytesPerSecond").orElse(FaultRule.DEFAULT_BYTES_PER_SECOND),
-                positive(rule, "limit").orElse(Long.MAX_VALUE));
+                positive(rule, "limit").orElse(Long.MAX_VALUE),
+                FaultRule.ANY);
     }
 
     private static Set<String> types(JsonFields rule) {

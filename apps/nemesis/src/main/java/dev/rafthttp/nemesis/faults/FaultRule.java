@@ -3,10 +3,12 @@ package dev.rafthttp.nemesis.faults;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -24,6 +26,7 @@ import java.util.stream.Stream;
  * @param jitter the maximum random addition to the delay
  * @param bytesPerSecond the rate of each directed link for {@link FaultAction#THROTTLE}
  * @param limit the maximum number of times that the rule fires
+ * @param condition a further filter, which only the nemesis sets
  */
 public record FaultRule(
         Optional<MemberId> from,
@@ -36,10 +39,12 @@ public record FaultRule(
         Duration delay,
         Duration jitter,
         long bytesPerSecond,
-        long limit) {
+        long limit,
+        Predicate<Message> condition) {
 
     public static final Duration MAX_DELAY = Duration.ofHours(1);
 
+    static final Predicate<Message> ANY = message -> true;
     static final Duration DEFAULT_DELAY = Duration.ofMillis(100);
     static final long DEFAULT_BYTES_PER_SECOND = 100_000;
 
@@ -75,12 +80,24 @@ public record FaultRule(
                 DEFAULT_DELAY,
                 Duration.ZERO,
                 DEFAULT_BYTES_PER_SECOND,
-                Long.MAX_VALUE);
+                Long.MAX_VALUE,
+                ANY);
     }
 
     public FaultRule from(MemberId sender) {
         return new FaultRule(
-                Optional.of(sender), to, group, types, lane, probability, action, delay, jitter, bytesPerSecond, limit);
+                Optional.of(sender),
+                to,
+                group,
+                types,
+                lane,
+                probability,
+                action,
+                delay,
+                jitter,
+                bytesPerSecond,
+                limit,
+                condition);
     }
 
     public FaultRule to(MemberId receiver) {
@@ -95,25 +112,32 @@ public record FaultRule(
                 delay,
                 jitter,
                 bytesPerSecond,
-                limit);
+                limit,
+                condition);
     }
 
     public FaultRule withProbability(double value) {
-        return new FaultRule(from, to, group, types, lane, value, action, delay, jitter, bytesPerSecond, limit);
+        return new FaultRule(
+                from, to, group, types, lane, value, action, delay, jitter, bytesPerSecond, limit, condition);
     }
 
     public FaultRule withDelay(Duration fixed, Duration maxJitter) {
         return new FaultRule(
-                from, to, group, types, lane, probability, action, fixed, maxJitter, bytesPerSecond, limit);
+                from, to, group, types, lane, probability, action, fixed, maxJitter, bytesPerSecond, limit, condition);
     }
 
     public FaultRule withBytesPerSecond(long rate) {
-        return new FaultRule(from, to, group, types, lane, probability, action, delay, jitter, rate, limit);
+        return new FaultRule(from, to, group, types, lane, probability, action, delay, jitter, rate, limit, condition);
     }
 
     public FaultRule withLimit(long messages) {
         return new FaultRule(
-                from, to, group, types, lane, probability, action, delay, jitter, bytesPerSecond, messages);
+                from, to, group, types, lane, probability, action, delay, jitter, bytesPerSecond, messages, condition);
+    }
+
+    public FaultRule when(Predicate<Message> filter) {
+        return new FaultRule(
+                from, to, group, types, lane, probability, action, delay, jitter, bytesPerSecond, limit, filter);
     }
 
     boolean matches(RoutedMessage message, String type, Lane inboundLane) {
@@ -121,6 +145,7 @@ public record FaultRule(
                 && (to.isEmpty() || to.get().value() == message.to())
                 && (group.isEmpty() || group.get() == message.group())
                 && (types.isEmpty() || types.contains(type))
-                && (lane.isEmpty() || lane.get() == inboundLane);
+                && (lane.isEmpty() || lane.get() == inboundLane)
+                && condition.test(message.message());
     }
 }

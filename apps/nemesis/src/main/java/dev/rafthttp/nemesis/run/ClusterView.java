@@ -55,6 +55,8 @@ final class ClusterView {
 
     @GuardedBy("this") private final Map<MemberId, Long> lastSeenNanos = new TreeMap<>();
 
+    @GuardedBy("this") private final Set<MemberId> voters = new HashSet<>();
+
     @GuardedBy("this") private final Deque<RoutedMessage> captured = new ArrayDeque<>();
 
     @GuardedBy("this") private Predicate<RoutedMessage> isCaptured = any -> false;
@@ -86,6 +88,16 @@ final class ClusterView {
 
         boolean isSameAs(Leader other) {
             return id.equals(other.id) && election == other.election;
+        }
+
+        /** Returns whether a member has acknowledged an entry, or has committed it as this leader. */
+        boolean has(MemberId member, long index) {
+            return (member.equals(id) ? commit : matched.getOrDefault(member, 0L)) >= index;
+        }
+
+        /** Returns the last entry that it has committed, or that any member has acknowledged. */
+        long lastReplicated() {
+            return matched.values().stream().reduce(commit, Math::max);
         }
 
         /** Returns whether it has committed an entry of its own term. */
@@ -139,6 +151,12 @@ final class ClusterView {
                 // A leader must reach a member that campaigns, even if it has never tried.
                 if (markSeen(from) && markSeen(to)) {
                     campaigns.put(from, new Campaign(message.getType(), message.getTerm()));
+                    voters.add(from);
+                }
+            }
+            case MsgVoteResp, MsgPreVoteResp -> {
+                if (!message.getReject() && markSeen(from)) {
+                    voters.add(from);
                 }
             }
             default -> {}
@@ -246,6 +264,11 @@ final class ClusterView {
                 .toList();
     }
 
+    /** Returns whether a member has campaigned or granted a vote. */
+    synchronized boolean hasVoted(MemberId member) {
+        return voters.contains(member);
+    }
+
     /** Discards the collected messages, and collects those that satisfy a condition from now on. */
     synchronized void capture(Predicate<RoutedMessage> condition) {
         isCaptured = condition;
@@ -294,5 +317,6 @@ final class ClusterView {
         replications.clear();
         campaigns.clear();
         lastSeenNanos.clear();
+        voters.clear();
     }
 }

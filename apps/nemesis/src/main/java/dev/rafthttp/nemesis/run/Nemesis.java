@@ -11,8 +11,8 @@ import dev.rafthttp.nemesis.safety.SafetyWatch;
 import dev.rafthttp.nemesis.trace.MemberNames;
 import dev.rafthttp.nemesis.trace.TraceRecord.Applied;
 import dev.rafthttp.nemesis.trace.TraceRecord.Connected;
+import dev.rafthttp.nemesis.trace.TraceRecord.Membership;
 import dev.rafthttp.nemesis.trace.TraceRecord.Sent;
-import dev.rafthttp.nemesis.trace.TraceRecord.Voters;
 import dev.rafthttp.safety.HistoryChecker;
 import dev.rafthttp.safety.HistoryChecker.Start;
 import dev.rafthttp.safety.SafetyProperty;
@@ -47,6 +47,7 @@ public final class Nemesis {
     private final ClusterView view;
     private final Nodes nodes = new Nodes();
     private final Findings findings = new Findings();
+    private final AppliedReports reports = new AppliedReports();
     private final Trace trace = new Trace();
     private final Recorder recorder;
 
@@ -113,7 +114,7 @@ public final class Nemesis {
         progress = lines;
     }
 
-    /** Observes a message without blocking. Call before the safety checker, so that the trace has its evidence. */
+    /** Observes a message, and passes it to the safety checker. Does not block. */
     public void observe(RoutedMessage routed) {
         view.observe(routed);
         recorder.record(new Sent(System.currentTimeMillis(), routed, Optional.empty()));
@@ -132,9 +133,9 @@ public final class Nemesis {
         recorder.recordDelivery(routed);
     }
 
-    /** Records the voters that a member's node has stated. Does not block. */
-    public void statedVoters(MemberId member, Set<MemberId> voters) {
-        recorder.record(new Voters(System.currentTimeMillis(), member, Set.copyOf(voters)));
+    /** Records the membership that a member's node has stated. Does not block. */
+    public void statedMembership(MemberId member, Set<MemberId> voters, Set<MemberId> learners) {
+        recorder.record(new Membership(System.currentTimeMillis(), member, Set.copyOf(voters), Set.copyOf(learners)));
     }
 
     /**
@@ -147,6 +148,12 @@ public final class Nemesis {
             throw new IllegalArgumentException("cannot check applied entries in a relay; use test-cluster");
         }
         recorder.record(new Applied(System.currentTimeMillis(), member, index, digest));
+        reports.add(member, index);
+    }
+
+    /** Records that the test has lost a report of an applied entry, so that a member's silence proves nothing. */
+    public void lostApplied() {
+        reports.markIncomplete();
     }
 
     /** Returns the steps that this process can apply, with or without a way to restart nodes. */
@@ -165,6 +172,31 @@ public final class Nemesis {
     /** Turns off a property, so that its past and future violations fail neither a run nor the test. */
     public void ignore(SafetyProperty property) {
         findings.ignore(property);
+    }
+
+    /**
+     * Turns off a safety property, or the rule that every voter applies entries.
+     *
+     * @throws IllegalArgumentException if no property has this label
+     */
+    public void ignore(String label) {
+        if (validProperty(label).equals(AppliedReports.PROPERTY)) {
+            reports.ignore();
+        } else {
+            ignore(SafetyProperty.ofLabel(label));
+        }
+    }
+
+    static String validProperty(String label) {
+        List<String> labels = Stream.concat(
+                        Stream.of(SafetyProperty.values()).map(SafetyProperty::label),
+                        Stream.of(AppliedReports.PROPERTY))
+                .toList();
+        if (!labels.contains(label)) {
+            throw new IllegalArgumentException(
+                    "unknown property " + label + " (supported: " + String.join(", ", labels) + ")");
+        }
+        return label;
     }
 
     /** Returns the properties that are turned off. */
@@ -211,7 +243,7 @@ public final class Nemesis {
             NemesisOptions options, Map<MemberId, String> names, Optional<NodeControl> control, Path file) {
         Roster roster = new Roster(view, nodes, membership, names, options.timeout());
         Supervisor supervisor = new Supervisor(names, control);
-        Run run = new Run(options, faults, view, nodes, roster, clock, supervisor);
+        Run run = new Run(options, faults, view, nodes, roster, reports, clock, supervisor);
         long checkedBefore = checkedSince(0);
         seed = Optional.of(options.seed());
         try {
@@ -273,6 +305,7 @@ public final class Nemesis {
             RunFailure failure, Optional<SafetyViolation> violation, Map<MemberId, String> names, Path file) {
         String report = report(String.valueOf(failure.getMessage()));
         try {
+            progress.accept("nemesis: writing the trace and its diagram");
             Path diagram = trace.write(file, names, report, violation, delivery.isPresent());
             return new Verdict(
                     failure.outcome(),
@@ -293,6 +326,9 @@ public final class Nemesis {
     private String report(String summary) {
         StringBuilder report = new StringBuilder(summary);
         ignored().forEach(property -> report.append("\nignored: ").append(property.label()));
+        if (reports.isIgnored()) {
+            report.append("\nignored: " + AppliedReports.PROPERTY);
+        }
         seed.ifPresent(number -> report.append("\nsteps with seed " + number + ":" + (steps.isEmpty() ? " none" : "")));
         for (int i = 0; i < steps.size(); i++) {
             report.append("\n  ").append(i + 1).append(". ").append(steps.get(i));
@@ -313,6 +349,7 @@ public final class Nemesis {
 
         @Override
         public void deliver(RoutedMessage routed) {
+            recorder.recordRepeat(routed);
             delivery.orElseThrow().accept(routed);
         }
 

@@ -7,7 +7,6 @@ import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.JsonBody;
 import dev.rafthttp.admin.json.JsonFields;
 import dev.rafthttp.safety.HistoryChecker;
-import dev.rafthttp.safety.SafetyProperty;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -52,7 +51,7 @@ public final class NemesisApi {
         switch (Request.getPathInContext(request)) {
             case STOPS_PATH -> accept(request, response, callback, "member", members, nemesis::expectStop);
             case IGNORED_PATH ->
-                accept(request, response, callback, "property", SafetyProperty::ofLabel, nemesis::ignore);
+                accept(request, response, callback, "property", Nemesis::validProperty, nemesis::ignore);
             case RESUME_PATH -> resume(request, response, callback);
             case APPLIED_PATH -> checkApplied(members, request, response, callback);
             default -> start(names, request, response, callback);
@@ -79,18 +78,20 @@ public final class NemesisApi {
     private void start(Map<MemberId, String> names, Request request, Response response, Callback callback) {
         JsonBody.read(request, response, callback, "a JSON object such as {\"seed\": 1}", body -> {
             JsonFields fields = new JsonFields(body);
-            boolean restarts = fields.optional(
-                            "restarts",
-                            "true or false",
-                            JsonFields.checked(text -> text, Set.of("true", "false")::contains))
-                    .filter("true"::equals)
-                    .isPresent();
+            boolean restarts = isTrue(fields, "restarts");
             fields.validate();
             NemesisOptions options = NemesisOptions.parse(body, nemesis.availableSteps(restarts));
             RemoteRun run = new RemoteRun(nemesis, options, names, restarts, runs::remove);
             runs.add(run);
             run.start(request, response, callback);
         });
+    }
+
+    private static boolean isTrue(JsonFields fields, String name) {
+        return fields.optional(
+                        name, "true or false", JsonFields.checked(text -> text, Set.of("true", "false")::contains))
+                .filter("true"::equals)
+                .isPresent();
     }
 
     private void resume(Request request, Response response, Callback callback) {
@@ -114,7 +115,10 @@ public final class NemesisApi {
     private void checkApplied(
             Function<String, MemberId> members, Request request, Response response, Callback callback) {
         JsonBody.read(request, response, callback, "a JSON object with the field \"applied\"", body -> {
-            JsonFields fields = new JsonFields(body).only("applied");
+            JsonFields fields = new JsonFields(body).only("applied", "lost");
+            if (isTrue(fields, "lost")) {
+                nemesis.lostApplied();
+            }
             fields.field("applied", "a list of objects", JsonElement::isJsonArray).stream()
                     .flatMap(list -> list.getAsJsonArray().asList().stream())
                     .flatMap(report -> fields.nested("applied[]", report).stream())
@@ -132,6 +136,8 @@ public final class NemesisApi {
         Optional<String> digest = report.required("digest", "a string", HistoryChecker::validDigest);
         if (member.isPresent() && index.isPresent() && digest.isPresent()) {
             nemesis.applied(member.get(), index.get(), digest.get());
+        } else {
+            nemesis.lostApplied();
         }
     }
 

@@ -8,7 +8,7 @@ import dev.rafthttp.nemesis.trace.TraceRecord;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 
-/** Passes each event to the trace and to the history checker, in the same order. Thread-safe and non-blocking. */
+/** Passes each event to the trace and then to the checkers, in the same order. Thread-safe and non-blocking. */
 final class Recorder {
     /** The trace ends this many events after a violation, so that later ones cannot displace its evidence. */
     private static final int EVENTS_AFTER_VIOLATION = 100;
@@ -32,6 +32,7 @@ final class Recorder {
 
     void record(TraceRecord.Event event) {
         if (!isStarted) {
+            safety.observe(event);
             return;
         }
         synchronized (this) {
@@ -41,7 +42,7 @@ final class Recorder {
             } else {
                 trace.skip();
             }
-            safety.observeHistory(event);
+            safety.observe(event);
         }
     }
 
@@ -55,6 +56,12 @@ final class Recorder {
         record(new TraceRecord.Delivered(
                 System.currentTimeMillis(),
                 new RoutedMessage(routed.group(), routed.from(), routed.to(), message.build())));
+    }
+
+    synchronized void recordRepeat(RoutedMessage routed) {
+        if (eventsAfterViolation <= EVENTS_AFTER_VIOLATION) {
+            trace.markRepeat(routed, System.currentTimeMillis());
+        }
     }
 
     synchronized void recordFault(RoutedMessage routed, FaultAction action) {

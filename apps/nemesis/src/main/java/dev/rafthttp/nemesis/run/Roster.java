@@ -62,7 +62,12 @@ final class Roster {
                 .toList();
     }
 
+    /** Returns whether a member is known to vote. One that has not shown it may be a learner that nobody declares. */
     boolean isVoter(MemberId member) {
+        return mayBeVoter(member) && view.hasVoted(member);
+    }
+
+    boolean mayBeVoter(MemberId member) {
         return membership.isVoter.test(member);
     }
 

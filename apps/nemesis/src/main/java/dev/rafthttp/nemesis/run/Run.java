@@ -36,6 +36,7 @@ final class Run {
     private final ClusterView view;
     private final Nodes nodes;
     private final Roster roster;
+    private final AppliedReports applied;
     private final RunClock clock;
     private final Supervisor supervisor;
     private final List<String> log = new ArrayList<>();
@@ -47,6 +48,7 @@ final class Run {
     private Step step = Step.ISOLATED_LEADER;
     private boolean hasMissedGoal;
     private int missedGoals;
+    private long recoveryStartNanos;
 
     /** The leader at the start of the step. */
     private @Nullable Leader initial;
@@ -79,6 +81,7 @@ final class Run {
             ClusterView view,
             Nodes nodes,
             Roster roster,
+            AppliedReports applied,
             RunClock clock,
             Supervisor supervisor) {
         this.options = options;
@@ -86,6 +89,7 @@ final class Run {
         this.view = view;
         this.nodes = nodes;
         this.roster = roster;
+        this.applied = applied;
         this.clock = clock;
         this.supervisor = supervisor;
     }
@@ -106,6 +110,7 @@ final class Run {
             for (Step next : options.steps()) {
                 apply(next, seeds.split());
             }
+            requireApplied();
         } finally {
             heal();
             startKilledNodes();
@@ -177,13 +182,44 @@ final class Run {
     }
 
     private void recover(String when) throws RunFailure {
+        applied.begin(view.leader().map(Leader::lastIndex).orElse(0L));
+        recoveryStartNanos = clock.nanoTime();
         heal();
         Recovery recovery = new Recovery(view, roster);
-        require(when, clock.nanoTime(), () -> {
+        require(when, recoveryStartNanos, () -> {
             initial = view.leader().orElse(null);
             return recovery.obstacle(initial);
         });
         peers = roster.peersOf(initial());
+    }
+
+    /** Fails the run if a voter acknowledges new entries that others apply, and itself reports nothing. */
+    private void requireApplied() throws RunFailure {
+        List<MemberId> voters = members().stream().filter(roster::isVoter).toList();
+        Supplier<List<MemberId>> silent = () -> voters.stream()
+                .filter(member -> roster.isRequired(member) && !applied.hasReported(member))
+                .toList();
+        BooleanSupplier isDone = () -> !applied.areRequired() || silent.get().isEmpty();
+        if (await(isDone, 2)) {
+            return;
+        }
+        supervisor.stepBegan("wait for " + String.join(", ", namesOf(silent.get())) + " to report an applied entry");
+        await(isDone, options.timeout().minusNanos(clock.nanoTime() - recoveryStartNanos));
+        AppliedReports.Report other =
+                applied.firstNew().filter(any -> applied.areRequired()).orElse(null);
+        for (MemberId member : silent.get()) {
+            if (other != null && currentLeader().has(member, other.index())) {
+                String problem = roster.name(member) + " has entry " + other.index() + ", which "
+                        + roster.name(other.member()) + " has applied, but has reported no applied entry within "
+                        + options.timeout().toMillis() + " ms";
+                throw applied.isIncomplete()
+                        ? RunFailure.inconclusive(problem + "; however, the test has lost some reports")
+                        : new RunFailure(
+                                Outcome.NO_RECOVERY,
+                                "no recovery: " + problem + "; if that is intended, ignore the property "
+                                        + AppliedReports.PROPERTY);
+            }
+        }
     }
 
     /** Waits until there is no obstacle, and fails the run if one remains for the run's timeout. */
@@ -245,8 +281,30 @@ final class Run {
         return Stream.concat(Stream.of(leader()), followers().stream()).toList();
     }
 
+    /** Returns the followers that are known to vote, or all of them if none is. */
+    List<MemberId> voters() {
+        List<MemberId> voters = followers().stream().filter(roster::isVoter).toList();
+        return voters.isEmpty() ? followers() : voters;
+    }
+
+    /** Returns one of the {@link #voters}. */
     MemberId anyFollower() {
-        return followers().get(random.nextInt(followers().size()));
+        return voters().get(random.nextInt(voters().size()));
+    }
+
+    /** Returns as few followers as form a majority with the leader. */
+    List<MemberId> smallestMajority() {
+        List<MemberId> voters = new ArrayList<>(voters());
+        Collections.rotate(voters, random.nextInt(voters.size()));
+        return voters.subList(0, followersForMajority());
+    }
+
+    int followersForMajority() {
+        long stopped = peers.stream()
+                .filter(member -> !followers().contains(member))
+                .filter(roster::mayBeVoter)
+                .count();
+        return (int) Math.min(voters().size(), (voters().size() + stopped + 1) / 2);
     }
 
     /** Returns the members without the given ones. */
@@ -378,8 +436,16 @@ final class Run {
     }
 
     private boolean hasMajorityWithoutLeader() {
-        List<MemberId> voters = peers.stream().filter(roster::isVoter).toList();
-        return voters.stream().filter(roster::isRequired).count() > (voters.size() + 1) / 2;
+        // Assume the worst of the members that have not voted: those that run are learners, and the others are voters.
+        long running = peers.stream()
+                .filter(roster::isRequired)
+                .filter(roster::isVoter)
+                .count();
+        long stopped = peers.stream()
+                .filter(member -> !roster.isRequired(member))
+                .filter(roster::mayBeVoter)
+                .count();
+        return running > (running + stopped + 1) / 2;
     }
 
     /** Measures how long followers that have just lost their leader wait before they campaign. */

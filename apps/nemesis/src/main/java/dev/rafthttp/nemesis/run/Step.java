@@ -15,7 +15,6 @@ import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.nemesis.faults.FaultAction;
 import dev.rafthttp.nemesis.faults.FaultRule;
 import dev.rafthttp.nemesis.run.ClusterView.Campaign;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -104,6 +103,12 @@ public enum Step {
                     "isolate leader %s until its successor commits, then isolate that, and let only %s campaign",
                     old, old);
             run.isolate(old);
+            run.goal(
+                    run.await(
+                            () -> run.currentLeader().lastIndex()
+                                    > run.currentLeader().lastReplicated(),
+                            1),
+                    "it appended no entry in isolation");
             run.goal(
                     run.awaitLeader(leader -> !leader.id().equals(old) && leader.hasCommitted(), ELECTION),
                     "no successor committed");
@@ -266,8 +271,7 @@ public enum Step {
                     .values()
                     .stream()
                     .filter(votes ->
-                            votes.stream().map(RoutedMessage::from).distinct().count()
-                                    >= run.members().size() / 2)
+                            votes.stream().map(RoutedMessage::from).distinct().count() >= run.followersForMajority())
                     .map(votes -> votes.get(0))
                     .findAny();
         }
@@ -339,6 +343,7 @@ public enum Step {
             run.setRules(drop(MsgApp, MsgVote, MsgPreVote));
             run.await(
                     () -> run.currentLeader().lastIndex() - run.currentLeader().commit() >= BACKLOG, 4);
+            long replicated = run.currentLeader().lastReplicated();
             // It steps down when it misses its followers, or sees their later term.
             run.setRules(dropReplication(), drop(MsgVoteResp));
             run.goal(run.awaitCampaigns(List.of(leader), ELECTION), "it did not step down");
@@ -346,18 +351,28 @@ public enum Step {
             run.followers().stream().map(drop(MsgVote, MsgPreVote)::from).forEach(rules::add);
             // An entry that all members have may be committed in any term.
             rules.add(drop().to(run.anyFollower()));
+            // So may one that precedes an acknowledged entry of the new term, which a leader may send at once.
+            rules.add(drop(MsgApp)
+                    .when(append -> append.getEntriesList().stream().anyMatch(entry -> entry.getTerm() > term)));
             run.setRules(rules);
-            run.capture(is(MsgApp).and(after(term)).and(each -> endsInEarlierTerm(each.message())));
+            BooleanSupplier isReelected =
+                    () -> !run.hasNewLeader() && run.currentLeader().term() > term;
+            if (!run.await(isReelected, ELECTION)) {
+                run.goal(false, "it was not elected again");
+                return;
+            }
             run.goal(
-                    run.awaitLeader(
-                            next -> next.id().equals(leader) && next.term() > term && next.hasCommitted(), ELECTION),
-                    "it was not elected again");
-            run.goal(!run.captured().isEmpty(), "its uncommitted entries fit in one message");
-        }
-
-        private boolean endsInEarlierTerm(Message append) {
-            int count = append.getEntriesCount();
-            return count > 0 && append.getEntries(count - 1).getTerm() < append.getTerm();
+                    run.await(
+                            () -> isReelected.getAsBoolean()
+                                    && run.followers().stream()
+                                                    .filter(member ->
+                                                            run.currentLeader().has(member, replicated + 1))
+                                                    .count()
+                                            >= run.followersForMajority(),
+                            3),
+                    "no majority acknowledged an earlier term's entry without one of the new term");
+            // Let it announce what it has committed.
+            run.pause(0.5);
         }
     },
 
@@ -370,7 +385,9 @@ public enum Step {
             for (int i = 0; i < 3; i++) {
                 run.setRules();
                 run.awaitRecovery(ELECTION);
-                List<MemberId> followers = run.others(run.currentLeader().id());
+                List<MemberId> followers = Stream.concat(Stream.of(run.leader()), run.voters().stream())
+                        .filter(member -> !member.equals(run.currentLeader().id()))
+                        .toList();
                 MemberId follower = followers.get(run.random().nextInt(followers.size()));
                 awaitNewAcknowledgement(run, follower);
                 run.kill(List.of(follower));
@@ -402,7 +419,10 @@ public enum Step {
         // Returns the requests of two candidates that the voter may each grant, or none.
         private List<RoutedMessage> collectRivalRequests(Run run, MemberId voter) throws RunFailure {
             MemberId leader = run.leader();
-            MemberId rival = run.others(leader, voter).stream().findFirst().orElse(null);
+            MemberId rival = run.voters().stream()
+                    .filter(member -> !member.equals(voter))
+                    .findFirst()
+                    .orElse(null);
             if (rival == null) {
                 return List.of();
             }
@@ -467,16 +487,33 @@ public enum Step {
         }
     },
 
-    /** The leader is killed while only one follower has its latest entries, and returns at once. */
+    /**
+     * The leader is killed after a commit that needed its own replica. Its next vote request shows whether it had stored
+     * that.
+     */
     RESTARTED_LEADER(Needs.RESTARTS) {
         @Override
         void apply(Run run) throws RunFailure {
-            MemberId ahead = run.anyFollower();
-            run.note("restart leader %s while only %s has its latest entries", run.leader(), ahead);
-            run.setRules(run.others(ahead).stream().map(drop(MsgApp)::to).toList());
-            awaitNewAcknowledgement(run, ahead);
-            run.kill(List.of(run.leader()));
+            MemberId leader = run.leader();
+            List<MemberId> majority = run.smallestMajority();
+            run.note(
+                    "kill leader %s when it has committed with the smallest majority, and restart it in isolation",
+                    leader);
+            List<MemberId> rest = run.followers().stream()
+                    .filter(member -> !majority.contains(member))
+                    .toList();
+            // They must not replace the leader when they miss its appends.
+            run.setRules(rest.stream()
+                    .flatMap(member -> Stream.of(drop(MsgApp, MsgSnap).to(member), drop().from(member)))
+                    .toList());
+            long sent = run.currentLeader().lastIndex();
+            run.goal(
+                    run.awaitLeader(next -> next.id().equals(leader) && next.commit() > sent, ELECTION),
+                    "it committed no new entry");
+            run.kill(List.of(leader));
+            run.isolate(leader);
             run.start();
+            run.goal(run.awaitCampaigns(List.of(leader), ELECTION), "it did not campaign");
         }
     },
 
@@ -491,7 +528,7 @@ public enum Step {
             run.setRules(drop());
             run.start();
             // The leader may resume its term, as in openraft.
-            run.goal(run.awaitCampaigns(run.followers(), ELECTION), "not every follower campaigned");
+            run.goal(run.awaitCampaigns(run.voters(), ELECTION), "not every follower campaigned");
         }
     };
 

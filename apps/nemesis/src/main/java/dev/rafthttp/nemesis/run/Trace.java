@@ -2,12 +2,14 @@ package dev.rafthttp.nemesis.run;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.nemesis.trace.Diagram;
 import dev.rafthttp.nemesis.trace.TraceRecord;
 import dev.rafthttp.nemesis.trace.TraceRecord.Delivered;
 import dev.rafthttp.nemesis.trace.TraceRecord.Header;
+import dev.rafthttp.nemesis.trace.TraceRecord.Repeated;
 import dev.rafthttp.nemesis.trace.TraceRecord.Sent;
 import dev.rafthttp.nemesis.trace.TraceRecord.StepChange;
 import dev.rafthttp.raftpb.Message;
@@ -33,8 +35,8 @@ import java.util.Queue;
 
 /** The most recent events, faults and steps, kept in memory so that a run that passes leaves no file. Thread-safe. */
 final class Trace {
-    /** Outside the memory budget. The default heap allows about 200,000 small messages with their deliveries. */
-    private static final long MAX_BYTES = Math.min(256 << 20, MemoryBudget.HEAP_BYTES / 8);
+    /** Outside the memory budget. It holds a default run at 100 writes a second, and is written in a few seconds. */
+    private static final long MAX_BYTES = Math.min(48 << 20, MemoryBudget.HEAP_BYTES / 8);
 
     /** The heap size of an item, its record, its route and its slot in the queue. */
     private static final int ITEM_BYTES = 112;
@@ -98,6 +100,10 @@ final class Trace {
     /** Records a fault, before or after the same message object is added. Equal messages are unaffected. */
     void markFault(Message message, String action) {
         append(new Fault(message, action, ITEM_BYTES + MessageSize.heapBytes(message)));
+    }
+
+    void markRepeat(RoutedMessage routed, long epochMillis) {
+        append(new Line(new Repeated(epochMillis, routed), ITEM_BYTES + MessageSize.heapBytes(routed.message())));
     }
 
     synchronized void beginStep(String description, long epochMillis) {

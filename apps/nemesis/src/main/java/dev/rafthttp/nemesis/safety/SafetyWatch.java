@@ -108,17 +108,19 @@ public final class SafetyWatch {
         checker.saw(routed.group(), routed.message(), System.currentTimeMillis());
     }
 
-    /** Also checks the history of these members, all of which must then be passed to {@link #observeHistory}. */
+    /** Also checks the history of these members, all of whose events must then be observed. */
     public void enableHistory(Set<MemberId> all) {
         members = Set.copyOf(all);
         history = Optional.of(new HistoryChecker(members, this::violated));
     }
 
-    /** Checks an event without blocking, if the history is checked. */
-    public void observeHistory(TraceRecord.Event event) {
-        history.ifPresent(event::passTo);
-        if (event instanceof TraceRecord.Connected connected) {
-            checker.restarted(connected.member());
+    /** Checks an event without blocking. Unless the history is checked, only sent messages matter. */
+    public void observe(TraceRecord.Event event) {
+        Optional<HistoryChecker> current = history;
+        if (current.isPresent()) {
+            event.passTo(checker, current.get());
+        } else if (event instanceof TraceRecord.Sent sent) {
+            observe(sent.routed());
         }
     }
 

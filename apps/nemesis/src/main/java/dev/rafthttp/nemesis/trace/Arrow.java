@@ -3,6 +3,7 @@ package dev.rafthttp.nemesis.trace;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.nemesis.faults.FaultAction;
+import dev.rafthttp.nemesis.trace.TraceRecord.Repeated;
 import dev.rafthttp.nemesis.trace.TraceRecord.Sent;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param sequence orders the messages of one millisecond
  * @param from the sending member
+ * @param isRepeat whether the nemesis has delivered an earlier message, which its sender has not sent again
  * @param fromReplica the sender as the safety checker knows it, which differs from the member only in a group
  */
 record Arrow(
@@ -36,6 +38,7 @@ record Arrow(
         boolean isRejection,
         boolean isUnchecked,
         boolean isFromLeader,
+        boolean isRepeat,
         @Nullable FaultAction fault) {
 
     static final Comparator<Arrow> BY_TIME =
@@ -45,13 +48,26 @@ record Arrow(
             Stream.of(FaultAction.values()).collect(Collectors.toMap(FaultAction::label, action -> action));
 
     static Arrow of(Sent sent, long sequence) {
-        RoutedMessage routed = sent.routed();
+        return of(
+                sent.epochMillis(),
+                sequence,
+                sent.routed(),
+                false,
+                sent.fault().map(FAULTS::get).orElse(null));
+    }
+
+    static Arrow of(Repeated repeated, long sequence) {
+        return of(repeated.epochMillis(), sequence, repeated.routed(), true, null);
+    }
+
+    private static Arrow of(
+            long epochMillis, long sequence, RoutedMessage routed, boolean isRepeat, @Nullable FaultAction fault) {
         Message message = routed.message();
         long index = message.getType() == MessageType.MsgSnap
                 ? message.getSnapshot().getMetadata().getIndex()
                 : message.getIndex();
         return new Arrow(
-                sent.epochMillis(),
+                epochMillis,
                 sequence,
                 routed.group(),
                 routed.from(),
@@ -65,8 +81,9 @@ record Arrow(
                 message.getCommit(),
                 message.getReject(),
                 SafetyChecker.isUnchecked(message),
-                Leaders.isFromLeader(message),
-                sent.fault().map(FAULTS::get).orElse(null));
+                !isRepeat && Leaders.isFromLeader(message),
+                isRepeat,
+                fault);
     }
 
     boolean isVote() {

@@ -2,9 +2,12 @@ package dev.rafthttp.nemesis.trace;
 
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.nemesis.trace.TraceRecord.Connected;
 import dev.rafthttp.nemesis.trace.TraceRecord.Header;
+import dev.rafthttp.nemesis.trace.TraceRecord.Repeated;
 import dev.rafthttp.nemesis.trace.TraceRecord.Sent;
 import dev.rafthttp.nemesis.trace.TraceRecord.StepChange;
+import dev.rafthttp.safety.HistoryChecker.Start;
 import dev.rafthttp.safety.SafetyViolation;
 import java.io.IOException;
 import java.io.InputStream;
@@ -36,6 +39,7 @@ public final class Diagram {
     private final long maxMessages;
     private final NavigableSet<Arrow> arrows = new TreeSet<>(Arrow.BY_TIME);
     private final Deque<StepChange> steps = new ArrayDeque<>();
+    private final Deque<Connected> restarts = new ArrayDeque<>();
     private Header header = new Header(Map.of(), "");
     private Optional<SafetyViolation> violation = Optional.empty();
     private long messages;
@@ -51,9 +55,13 @@ public final class Diagram {
 
     public void add(TraceRecord record) {
         if (record instanceof Sent sent) {
-            arrows.add(Arrow.of(sent, messages++));
-            if (arrows.size() > maxMessages) {
-                arrows.remove(leastRelevant());
+            add(Arrow.of(sent, messages++));
+        } else if (record instanceof Repeated repeated) {
+            add(Arrow.of(repeated, messages++));
+        } else if (record instanceof Connected connected && connected.start() != Start.UNKNOWN) {
+            restarts.add(connected);
+            if (restarts.size() > MAX_STEP_CHANGES) {
+                restarts.remove();
             }
         } else if (record instanceof StepChange change) {
             steps.add(new StepChange(
@@ -63,6 +71,13 @@ public final class Diagram {
             }
         } else if (record instanceof Header latest) {
             header = latest;
+        }
+    }
+
+    private void add(Arrow arrow) {
+        arrows.add(arrow);
+        if (arrows.size() > maxMessages) {
+            arrows.remove(leastRelevant());
         }
     }
 
@@ -102,7 +117,7 @@ public final class Diagram {
             List<StepChange> sorted = steps.stream()
                     .sorted(Comparator.comparingLong(StepChange::epochMillis))
                     .toList();
-            drawCharts(new Scene(inGroup, sorted, proofs, names), group, charts);
+            drawCharts(new Scene(inGroup, sorted, List.copyOf(restarts), proofs, names), group, charts);
         }
         String title =
                 violation.map(found -> found.property().label() + " violated").orElse("Raft trace");

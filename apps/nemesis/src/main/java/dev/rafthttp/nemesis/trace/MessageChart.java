@@ -2,13 +2,14 @@ package dev.rafthttp.nemesis.trace;
 
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.nemesis.faults.FaultAction;
-import dev.rafthttp.nemesis.trace.TraceRecord.StepChange;
 import java.util.ArrayDeque;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Draws the selected messages from top to bottom, one in each row, so that no labels overlap. Arrows are horizontal
@@ -28,7 +29,7 @@ final class MessageChart {
     private final int width;
     private final Markup background = new Markup();
     private final Markup foreground = new Markup();
-    private final Deque<StepChange> steps;
+    private final Deque<Banner> banners;
 
     /** The center of each shown message's row, by position. */
     private final NavigableMap<Integer, Integer> rows = new TreeMap<>();
@@ -39,28 +40,43 @@ final class MessageChart {
     /** The position of the first message that has been neither drawn nor counted as omitted. */
     private int next;
 
+    /** A row across the chart, for something other than a message. */
+    private record Banner(long epochMillis, String style, String text) {}
+
     MessageChart(Scene scene) {
         this.scene = scene;
-        steps = new ArrayDeque<>(scene.steps);
+        banners = new ArrayDeque<>(banners(scene));
         spacing = scene.members.size() <= 3 ? 180 : 120;
         labelX = LEFT + spacing * (scene.members.size() - 1) + 60;
         width = labelX + LABEL_WIDTH;
     }
 
-    Markup draw() {
+    private static List<Banner> banners(Scene scene) {
+        long first = scene.timeAt(scene.shown.first());
         // Of the changes before the first message, only the last is still in effect.
-        long earlier = steps.stream()
-                .filter(change -> change.epochMillis() <= scene.timeAt(scene.shown.first()))
+        long earlier = scene.steps.stream()
+                .filter(change -> change.epochMillis() <= first)
                 .count();
-        for (long i = 1; i < earlier; i++) {
-            steps.remove();
-        }
+        Stream<Banner> steps = scene.steps.stream()
+                .skip(Math.max(0, earlier - 1))
+                .map(change ->
+                        new Banner(change.epochMillis(), "step", change.step().orElse("all faults are removed")));
+        Stream<Banner> restarts = scene.restarts.stream()
+                .filter(restart -> restart.epochMillis() >= first)
+                .map(restart -> new Banner(restart.epochMillis(), "restart", scene.describe(restart)));
+        return Stream.concat(steps, restarts)
+                .sorted(Comparator.comparingLong(Banner::epochMillis))
+                .toList();
+    }
+
+    Markup draw() {
+
         for (int position : scene.shown) {
-            drawSteps(scene.timeAt(position), position);
+            drawBanners(scene.timeAt(position), position);
             omitUntil(position);
             drawMessage(position);
         }
-        drawSteps(Long.MAX_VALUE, scene.arrows.size());
+        drawBanners(Long.MAX_VALUE, scene.arrows.size());
         omitUntil(scene.arrows.size());
 
         Markup heading = new Markup();
@@ -75,15 +91,15 @@ final class MessageChart {
                 .add("<svg id='messages' width='{}' height='{}'>{}{}</svg>", width, height, background, foreground);
     }
 
-    private void drawSteps(long untilMillis, int nextShown) {
-        while (!steps.isEmpty() && steps.element().epochMillis() <= untilMillis) {
-            StepChange change = steps.remove();
+    private void drawBanners(long untilMillis, int nextShown) {
+        while (!banners.isEmpty() && banners.element().epochMillis() <= untilMillis) {
+            Banner banner = banners.remove();
             int position = next;
-            while (position < nextShown && scene.timeAt(position) < change.epochMillis()) {
+            while (position < nextShown && scene.timeAt(position) < banner.epochMillis()) {
                 position++;
             }
             omitUntil(position);
-            drawTime(change.epochMillis(), drawBanner("step", change.step().orElse("all faults are removed")));
+            drawTime(banner.epochMillis(), drawBanner(banner.style(), banner.text()));
         }
     }
 
@@ -154,7 +170,7 @@ final class MessageChart {
     private static String faultOf(Arrow arrow) {
         FaultAction fault = arrow.fault();
         if (fault == null) {
-            return "";
+            return arrow.isRepeat() ? "repeated" : "";
         }
         return switch (fault) {
             case DROP, CUT -> "dropped";

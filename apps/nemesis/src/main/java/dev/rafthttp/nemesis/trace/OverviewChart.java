@@ -1,5 +1,6 @@
 package dev.rafthttp.nemesis.trace;
 
+import dev.rafthttp.nemesis.trace.TraceRecord.Connected;
 import dev.rafthttp.nemesis.trace.TraceRecord.StepChange;
 import java.util.stream.Stream;
 
@@ -30,6 +31,7 @@ final class OverviewChart {
             svg.line("member", LEFT, y(member), LEFT + WIDTH, y(member));
         }
         scene.leaderships.forEach(this::drawLeadership);
+        scene.restarts.forEach(this::drawRestart);
         scene.proofs.stream().filter(Proof::isFound).forEach(this::drawProof);
         for (int tick = 0; tick <= TICKS; tick++) {
             long time = scene.startMillis + (scene.endMillis - scene.startMillis) * tick / TICKS;
@@ -62,6 +64,14 @@ final class OverviewChart {
                 .filter(label -> label.length() * CHARACTER <= width)
                 .findFirst()
                 .ifPresent(label -> svg.text("middle", left + width / 2, y, label));
+    }
+
+    private void drawRestart(Connected restart) {
+        long member = restart.member().value();
+        long time = restart.epochMillis();
+        if (scene.members.contains(member) && time >= scene.startMillis && time <= scene.endMillis) {
+            svg.box("restart", x(time) - 2, y(member) - 11, 5, 22, scene.describe(restart));
+        }
     }
 
     private void drawProof(Proof proof) {

@@ -67,6 +67,7 @@ record Proof(int number, Observation observation, int position) {
                 && arrow.term() == seen.term()
                 && arrow.type().equals(seen.type().name())
                 && !arrow.isUnchecked()
+                && !arrow.isRepeat()
                 && lag(seen, arrow) >= 0
                 && lag(seen, arrow) <= MAX_LAG_MILLIS
                 && (seen.type() != MessageType.MsgVoteResp || (arrow.isVote() && hasReceiver(seen, arrow)));

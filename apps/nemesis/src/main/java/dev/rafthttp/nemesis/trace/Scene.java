@@ -2,6 +2,7 @@ package dev.rafthttp.nemesis.trace;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.nemesis.trace.Leaders.Leadership;
+import dev.rafthttp.nemesis.trace.TraceRecord.Connected;
 import dev.rafthttp.nemesis.trace.TraceRecord.StepChange;
 import java.util.Comparator;
 import java.util.List;
@@ -23,11 +24,13 @@ final class Scene {
 
     // These limits keep the page small, whatever the trace contains.
     private static final int MAX_ELECTION_MESSAGES = 20;
+    private static final int MAX_CAUSES = 5;
     private static final int MAX_TERMS = 500;
     private static final int MAX_OTHER_MEMBERS = 15;
 
     final List<Arrow> arrows;
     final List<StepChange> steps;
+    final List<Connected> restarts;
     final List<Proof> proofs;
     final MemberNames names;
     final NavigableSet<Integer> shown = new TreeSet<>();
@@ -39,9 +42,10 @@ final class Scene {
     final long endMillis;
 
     /** The arrows and the steps are sorted by time, and there is at least one arrow. */
-    Scene(List<Arrow> arrows, List<StepChange> steps, List<Proof> proofs, MemberNames names) {
+    Scene(List<Arrow> arrows, List<StepChange> steps, List<Connected> restarts, List<Proof> proofs, MemberNames names) {
         this.arrows = arrows;
         this.steps = steps;
+        this.restarts = restarts;
         this.proofs = proofs;
         this.names = names;
         LongSummaryStatistics times = LongStream.concat(
@@ -62,12 +66,42 @@ final class Scene {
         if (shown.isEmpty()) {
             show(arrows.size() - TAIL, arrows.size());
         }
+        showCauses();
         // The votes between the two messages of a proof usually explain how it came about.
         int first = shown.first();
         IntStream.iterate(shown.last(), at -> at > first, at -> at - 1)
                 .filter(at -> arrows.get(at).isVote())
                 .limit(MAX_ELECTION_MESSAGES)
                 .forEach(shown::add);
+    }
+
+    /** Shows the last repeated messages and restarts, from the step of the first shown message to the last one. */
+    private void showCauses() {
+        long first = timeAt(shown.first());
+        long last = timeAt(shown.last());
+        long stepStart = steps.stream()
+                .mapToLong(StepChange::epochMillis)
+                .filter(millis -> millis <= first)
+                .max()
+                .orElse(first);
+        IntStream.iterate(shown.last(), at -> at >= 0 && timeAt(at) >= stepStart, at -> at - 1)
+                .filter(at -> arrows.get(at).isRepeat())
+                .limit(MAX_CAUSES)
+                .forEach(at -> show(at, at + 2));
+        restarts.stream()
+                .map(Connected::epochMillis)
+                .filter(millis -> millis >= stepStart && millis <= last)
+                .sorted(Comparator.reverseOrder())
+                .limit(MAX_CAUSES)
+                .map(this::positionAt)
+                .forEach(at -> show(at - 1, at + 1));
+    }
+
+    /** Returns the position of the first message that is not earlier than a time. */
+    private int positionAt(long epochMillis) {
+        return (int) arrows.stream()
+                .takeWhile(arrow -> arrow.epochMillis() < epochMillis)
+                .count();
     }
 
     private void show(int from, int to) {
@@ -103,6 +137,10 @@ final class Scene {
     private long distanceToShown(Leadership leadership) {
         Integer next = shown.ceiling((int) leadership.first());
         return next == null ? leadership.first() - shown.last() : Math.max(0, next - leadership.last());
+    }
+
+    String describe(Connected restart) {
+        return names.of(restart.member().value()) + " restarts";
     }
 
     long timeAt(int position) {

@@ -8,6 +8,7 @@ import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.safety.HistoryChecker;
 import dev.rafthttp.safety.HistoryChecker.Start;
+import dev.rafthttp.safety.SafetyChecker;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Map;
@@ -26,7 +27,7 @@ public sealed interface TraceRecord {
 
     /** A part of the members' history. */
     sealed interface Event extends TraceRecord {
-        void passTo(HistoryChecker checker);
+        void passTo(SafetyChecker messages, HistoryChecker history);
     }
 
     /**
@@ -51,9 +52,11 @@ public sealed interface TraceRecord {
     /** A message, with the action of the fault rule that was applied to it, if any. */
     record Sent(long epochMillis, RoutedMessage routed, Optional<String> fault) implements Event {
         @Override
-        public void passTo(HistoryChecker checker) {
-            if (routed.from() != 0 && routed.to() != 0) {
-                checker.sent(new MemberId(routed.from()), routed.toEnvelope(), epochMillis);
+        public void passTo(SafetyChecker messages, HistoryChecker history) {
+            if (routed.from() == 0
+                    || routed.to() == 0
+                    || history.sent(new MemberId(routed.from()), routed.toEnvelope(), epochMillis)) {
+                messages.saw(routed.group(), routed.message(), epochMillis);
             }
         }
 
@@ -68,9 +71,9 @@ public sealed interface TraceRecord {
     /** A message that is passed to its recipient's node. */
     record Delivered(long epochMillis, RoutedMessage routed) implements Event {
         @Override
-        public void passTo(HistoryChecker checker) {
+        public void passTo(SafetyChecker messages, HistoryChecker history) {
             if (routed.from() != 0 && routed.to() != 0) {
-                checker.delivered(new MemberId(routed.from()), routed.toEnvelope(), epochMillis);
+                history.delivered(new MemberId(routed.from()), routed.toEnvelope(), epochMillis);
             }
         }
 
@@ -83,8 +86,9 @@ public sealed interface TraceRecord {
     /** A node has opened a session. */
     record Connected(long epochMillis, MemberId member, Start start) implements Event {
         @Override
-        public void passTo(HistoryChecker checker) {
-            checker.connected(member, start);
+        public void passTo(SafetyChecker messages, HistoryChecker history) {
+            history.connected(member, start);
+            messages.restarted(member);
         }
 
         @Override
@@ -94,17 +98,25 @@ public sealed interface TraceRecord {
     }
 
     /** A node has stated the membership. */
-    record Voters(long epochMillis, MemberId member, Set<MemberId> voters) implements Event {
+    record Membership(long epochMillis, MemberId member, Set<MemberId> voters, Set<MemberId> learners)
+            implements Event {
         @Override
-        public void passTo(HistoryChecker checker) {
-            checker.statedVoters(member, voters);
+        public void passTo(SafetyChecker messages, HistoryChecker history) {
+            history.statedMembership(member, voters, learners);
         }
 
         @Override
         public String toJson() {
+            return about(
+                    member,
+                    epochMillis,
+                    "\"voters\":" + ids(voters) + (learners.isEmpty() ? "" : ",\"learners\":" + ids(learners)));
+        }
+
+        private static JsonArray ids(Set<MemberId> members) {
             JsonArray ids = new JsonArray();
-            voters.stream().sorted().map(MemberId::toString).forEach(ids::add);
-            return about(member, epochMillis, "\"voters\":" + ids);
+            members.stream().sorted().map(MemberId::toString).forEach(ids::add);
+            return ids;
         }
     }
 
@@ -115,8 +127,8 @@ public sealed interface TraceRecord {
         }
 
         @Override
-        public void passTo(HistoryChecker checker) {
-            checker.applied(member, index, digest, epochMillis);
+        public void passTo(SafetyChecker messages, HistoryChecker history) {
+            history.applied(member, index, digest, epochMillis);
         }
 
         @Override
@@ -125,6 +137,14 @@ public sealed interface TraceRecord {
                     member,
                     epochMillis,
                     "\"applied\":\"" + Long.toUnsignedString(index) + "\",\"digest\":" + new JsonPrimitive(digest));
+        }
+    }
+
+    /** The nemesis passes a message that was sent earlier to its recipient. Its delivery is recorded separately. */
+    record Repeated(long epochMillis, RoutedMessage routed) implements TraceRecord {
+        @Override
+        public String toJson() {
+            return timed(epochMillis, "\"repeated\":{" + MessageJson.fields(routed) + "}");
         }
     }
 

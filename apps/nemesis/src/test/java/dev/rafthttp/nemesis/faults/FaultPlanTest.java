@@ -42,7 +42,8 @@ class FaultPlanTest {
                                 Duration.ofMillis(200),
                                 Duration.ofSeconds(1),
                                 100_000,
-                                3),
+                                3,
+                                FaultRule.ANY),
                         new FaultRule(
                                 Optional.empty(),
                                 Optional.empty(),
@@ -54,7 +55,8 @@ class FaultPlanTest {
                                 Duration.ofMillis(100),
                                 Duration.ZERO,
                                 1000,
-                                Long.MAX_VALUE));
+                                Long.MAX_VALUE,
+                                FaultRule.ANY));
     }
 
     @Test

@@ -16,12 +16,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -286,13 +288,36 @@ class NemesisTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"RESTARTED_FOLLOWER", "RESTARTED_CLUSTER"})
+    @EnumSource(names = {"RESTARTED_FOLLOWER", "RESTARTED_LEADER", "RESTARTED_CLUSTER"})
     @ExpectedErrors("violated")
     void shouldFindEntriesThatAreNotStored(Step step) {
         cluster.onRestart =
                 node -> node.log.subList(node.lastIndex() - 1, node.log.size()).clear();
 
         assertFinds(step, "durable-log");
+    }
+
+    @Test
+    void shouldPassWhenEveryVoterReportsAppliedEntries() {
+        cluster.enableHistory();
+        cluster.applying = Set.of("a", "b", "c");
+
+        assertPasses(run(ISOLATED_LEADER));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a, b, c", "b, c, a", "c, a, b"})
+    void shouldFailWhenVoterReportsNoAppliedEntry(String silent, String one, String other) {
+        cluster.enableHistory();
+        cluster.applying = Set.of(one, other);
+
+        assertFails(run(ISOLATED_LEADER), Outcome.NO_RECOVERY, silent + " has entry", "state-machine-progress");
+
+        cluster.nemesis.lostApplied();
+        assertFails(run(ISOLATED_LEADER), Outcome.INCONCLUSIVE, "has lost some reports");
+
+        cluster.nemesis.ignore("state-machine-progress");
+        assertPasses(run(ISOLATED_LEADER));
     }
 
     @Test

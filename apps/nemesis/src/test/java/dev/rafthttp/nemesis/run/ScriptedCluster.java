@@ -62,6 +62,9 @@ final class ScriptedCluster implements RunClock, AutoCloseable {
     /** What a restart does to a node's stored state. */
     Consumer<Node> onRestart = node -> {};
 
+    /** The members that report each entry that they know to be committed. */
+    Set<String> applying = Set.of();
+
     int votesToWin;
     int copiesToCommit;
 
@@ -139,7 +142,6 @@ final class ScriptedCluster implements RunClock, AutoCloseable {
     /** Shows a message to the nemesis and the checker, without delivering it. */
     void observe(Message message) {
         nemesis.observe(RoutedMessage.of(message));
-        safety.observe(RoutedMessage.of(message));
     }
 
     void propose(long number) {
@@ -172,6 +174,7 @@ final class ScriptedCluster implements RunClock, AutoCloseable {
             timers.pollFirstEntry().getValue().run();
         }
         nodes.values().stream().filter(node -> node.isRunning).forEach(Node::tick);
+        applying.forEach(member -> nemesis.applied(MemberId.parse(member), node(member).commit, "same"));
         for (Message message = inFlight.poll(); message != null; message = inFlight.poll()) {
             Node receiver = nodes.get(message.getTo());
             if (receiver != null && receiver.isRunning) {
@@ -312,6 +315,7 @@ final class ScriptedCluster implements RunClock, AutoCloseable {
                     log.add(entry.getTerm());
                 }
             }
+            commit = Math.max(commit, Math.min(index, request.getCommit()));
             emit(to(request.getFrom(), MsgAppResp).setIndex(index));
         }
 

@@ -10,6 +10,7 @@ import dev.rafthttp.nemesis.trace.TraceRecord.StepChange;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.safety.HistoryChecker;
 import dev.rafthttp.safety.SafetyChecker;
 import java.util.List;
 import java.util.Map;
@@ -85,6 +86,21 @@ class DiagramTest {
                 .containsSubsequence("1000 messages not shown", "granted", "2000 messages not shown")
                 .contains("leader of term 1", "did not fit in memory")
                 .hasSizeLessThan(50_000);
+    }
+
+    @Test
+    void shouldShowRestartAndRepeatedMessageBetweenDistantProofs() {
+        send(message(MessageType.MsgHeartbeat, 1, 1));
+        sendUnrelated(500);
+        diagram.add(new TraceRecord.Connected(++now, new MemberId(3), HistoryChecker.Start.RECOVERED));
+        sendUnrelated(500);
+        diagram.add(
+                new TraceRecord.Repeated(++now, RoutedMessage.of(append(1, 77).build())));
+        sendUnrelated(500);
+        send(message(MessageType.MsgHeartbeat, 2, 1));
+
+        assertThat(diagram.toHtml())
+                .containsSubsequence("id='messages'", "proof-1", "3 restarts", "entry 77", "repeated", "proof-2");
     }
 
     @Test

@@ -25,7 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -53,7 +53,7 @@ public final class Peers {
     private final CatchUp catchUp;
     private final Dialect defaultDialect;
     private final Checksums checksums;
-    private final Consumer<Set<MemberId>> voters;
+    private final BiConsumer<Set<MemberId>, Set<MemberId>> roles;
 
     /** Members that have sent a MsgAppResp while they were not peers. */
     private final Set<MemberId> acknowledging = ConcurrentHashMap.newKeySet();
@@ -70,7 +70,7 @@ public final class Peers {
      * Adds the configured peers to the transport.
      *
      * @param checksums the transport's checksum setting; if it is on, peers with the etcd dialect are rejected
-     * @param voters receives the voters whenever the node states the membership
+     * @param roles receives the voters and the learners whenever the node states the membership
      */
     public Peers(
             TransportInternals transport,
@@ -79,7 +79,7 @@ public final class Peers {
             MemberNames names,
             Dialect defaultDialect,
             Checksums checksums,
-            Consumer<Set<MemberId>> voters) {
+            BiConsumer<Set<MemberId>, Set<MemberId>> roles) {
         this.transport = transport;
         this.member = member;
         this.configured = configured;
@@ -87,7 +87,7 @@ public final class Peers {
         this.catchUp = new CatchUp(transport);
         this.defaultDialect = defaultDialect;
         this.checksums = checksums;
-        this.voters = voters;
+        this.roles = roles;
         commit(initial(false));
     }
 
@@ -196,7 +196,7 @@ public final class Peers {
             commit(next);
             stated.keySet().removeIf(id -> !id.equals(member) && !next.peers.containsKey(id));
             names.state(stated);
-            voters.accept(votersOf(next));
+            roles.accept(votersOf(next), next.learners);
         } catch (IllegalStateException e) {
             errors.add(0, e.getMessage() + "; the previous membership remains in effect");
         }

@@ -18,5 +18,5 @@ public interface SessionListener {
     default void ended(MemberId member) {}
 
     /** Called whenever a member's node states the membership. */
-    default void statedMembership(MemberId member, Set<MemberId> voters) {}
+    default void statedMembership(MemberId member, Set<MemberId> voters, Set<MemberId> learners) {}
 }

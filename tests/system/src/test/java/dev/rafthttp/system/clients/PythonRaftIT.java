@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests examples/python-raft. */
+/** Tests examples/python-raft, and the nemesis on it and on a second Raft. */
 @Tag("nodes")
 class PythonRaftIT extends RaftStoreChecks {
     @Override
@@ -35,19 +36,23 @@ class PythonRaftIT extends RaftStoreChecks {
 
     @Test
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
-    void shouldFindPlantedBugs(@TempDir Path directory) throws IOException {
+    void shouldFindPlantedBugsAndAccuseNoCorrectRaft(@TempDir Path directory) throws IOException {
         String table = VirtualEnvironment.create(directory.resolve("venv"))
                 .python(
                         Checkout.resolve("tests/planted-bugs/measure.py"),
                         "--seeds=3",
                         "--require=1",
-                        "figure-8",
-                        "lost-vote",
-                        "early-apply")
+                        "python/figure-8",
+                        "python/lost-vote",
+                        "python/early-apply",
+                        "paper/figure-8-burst",
+                        "paper/leader-no-store",
+                        "paper/combined")
                 .env("RAFTHTTP", Jvm.launcher(directory, List.of()))
+                .timeout(Duration.ofMinutes(15))
                 .check();
 
-        assertThat(table).contains("commit-quorum", "single-vote", "state-machine-safety");
+        assertThat(table).contains("commit-quorum", "single-vote", "durable-log", "state-machine-safety");
     }
 
     @Test
