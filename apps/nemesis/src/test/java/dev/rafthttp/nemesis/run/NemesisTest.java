@@ -137,7 +137,7 @@ class NemesisTest {
     void shouldFailWhenMajorityCannotCommit() {
         cluster.copiesToCommit = 3;
 
-        assertFails(run(ISOLATED_LEADER), Outcome.NO_RECOVERY, "is isolated", "has committed entry 0, but not");
+        assertFails(run(ISOLATED_LEADER), Outcome.NO_RECOVERY, "is isolated", "has committed entry 2, but not");
     }
 
     @Test
