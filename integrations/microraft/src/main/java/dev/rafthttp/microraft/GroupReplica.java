@@ -32,7 +32,8 @@ final class GroupReplica {
             Consumer<GroupReplica> terminated) {
 
         RaftpbMapping mapping = new RaftpbMapping(group, MODELS, host.operations);
-        MicroRaftTransport transport = MicroRaftTransport.of(mapping, host.link, group, host.memberOf);
+        callback = new MicroRaftCallback(host.id, mapping, removed -> {});
+        MicroRaftTransport transport = MicroRaftTransport.of(callback, host.link, group, host.memberOf);
         node = options.setGroupId(group)
                 .setModelFactory(MODELS)
                 .setTransport(transport)
@@ -44,7 +45,6 @@ final class GroupReplica {
                     "replica " + node.getLocalEndpoint() + " of group " + Long.toUnsignedString(group)
                             + " belongs to member " + member + ", not to local member " + host.id);
         }
-        callback = new MicroRaftCallback(host.id, mapping, removed -> {});
         callback.attach(node);
         transfer = new LeadershipTransfer(node, transport);
     }

@@ -28,6 +28,7 @@ public final class MicroRaftCallback implements RaftCallback {
     private final MemberId member;
     private final RaftpbMapping mapping;
     private final LogBacktracking rejections;
+    private final SequenceNumbers sequenceNumbers = new SequenceNumbers();
     private final Consumer<RemovedMemberException> removed;
     private final Predicate<MemberId> isRemoved;
     private final AtomicBoolean isWatching = new AtomicBoolean();
@@ -81,10 +82,12 @@ public final class MicroRaftCallback implements RaftCallback {
         if (!isWatching.get() && isWatching.compareAndSet(false, true)) {
             StallWatch.start(target);
         }
-        if (message.getType() == MessageType.MsgAppResp && message.getReject()) {
-            rejections.handle(message, target);
-        } else {
+        if (message.getType() != MessageType.MsgAppResp) {
             target.handle(mapping.read(message));
+        } else if (message.getReject()) {
+            rejections.handle(sequenceNumbers.restoreIn(message), target);
+        } else {
+            target.handle(mapping.read(sequenceNumbers.restoreIn(message)));
         }
         return ACCEPTED;
     }
@@ -126,6 +129,14 @@ public final class MicroRaftCallback implements RaftCallback {
         LOG.error("member {} was removed from the cluster: {}; stopping", member, cause.getMessage());
         node().terminate();
         removed.accept(cause);
+    }
+
+    RaftpbMapping mapping() {
+        return mapping;
+    }
+
+    SequenceNumbers sequenceNumbers() {
+        return sequenceNumbers;
     }
 
     private RaftNode node() {

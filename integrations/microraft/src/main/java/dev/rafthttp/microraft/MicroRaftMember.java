@@ -73,14 +73,14 @@ public final class MicroRaftMember implements AutoCloseable {
             if (link instanceof ManagedLink managed) {
                 peers.begin(builder.initialMembers, managed);
                 transport = new Sender(
-                        MicroRaftTransport.of(mapping, managed, Envelope.NO_GROUP, MemberId::new),
+                        MicroRaftTransport.of(callback, managed, Envelope.NO_GROUP, MemberId::new),
                         to -> peers.add(to, managed));
                 options.setRaftNodeReportListener(report -> {
                     peers.follow(report, managed);
                     reports.accept(report);
                 });
             } else {
-                transport = new MicroRaftTransport(mapping, link::send, link::isReachable);
+                transport = new MicroRaftTransport(callback, link::send, link::isReachable);
             }
             node = options.setGroupId(builder.cluster)
                     .setModelFactory(models)

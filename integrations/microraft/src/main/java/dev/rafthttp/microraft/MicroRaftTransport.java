@@ -31,6 +31,7 @@ public final class MicroRaftTransport implements Transport {
     private static final Logger LOG = LoggerFactory.getLogger(MicroRaftTransport.class);
 
     private final RaftpbMapping mapping;
+    private final SequenceNumbers sequenceNumbers;
     private final Consumer<Message> send;
     private final Predicate<MemberId> isReachable;
     private final @Nullable ChunkUploads chunks;
@@ -45,15 +46,17 @@ public final class MicroRaftTransport implements Transport {
      * Creates an adapter for an in-process transport. Snapshot chunks of 512 KiB or more are sent as snapshot data, so
      * each member's transport must have a {@link ChunkReceiver} as its {@code snapshotReceiver}.
      *
+     * @param callback the callback that receives this node's messages. The two share their mapping, and what is known
+     *     about appends in flight
      * @param transport a transport with the other members as peers; the caller starts and closes it
      */
-    public MicroRaftTransport(RaftpbMapping mapping, RaftTransport transport) {
+    public MicroRaftTransport(MicroRaftCallback callback, RaftTransport transport) {
         this(
-                mapping,
+                callback,
                 transport::send,
                 peer -> transport.activeSince(peer).isPresent(),
                 new ChunkUploads(
-                        mapping,
+                        callback.mapping(),
                         transport::send,
                         (message, data) -> transport.sendSnapshot(Envelope.of(message), data)));
     }
@@ -61,11 +64,12 @@ public final class MicroRaftTransport implements Transport {
     /**
      * Creates an adapter for a custom sender. Each snapshot chunk is sent as one message.
      *
+     * @param callback the callback that receives this node's messages
      * @param send sends a message; called on MicroRaft's thread and must not block
      * @param isReachable returns whether a member is believed to be reachable; must not block
      */
-    public MicroRaftTransport(RaftpbMapping mapping, Consumer<Message> send, Predicate<MemberId> isReachable) {
-        this(mapping, send, isReachable, null);
+    public MicroRaftTransport(MicroRaftCallback callback, Consumer<Message> send, Predicate<MemberId> isReachable) {
+        this(callback, send, isReachable, null);
     }
 
     /**
@@ -73,23 +77,26 @@ public final class MicroRaftTransport implements Transport {
      *
      * @param memberOf maps a replica ID to the member that hosts the replica
      */
-    static MicroRaftTransport of(RaftpbMapping mapping, ManagedLink link, long group, LongFunction<MemberId> memberOf) {
+    static MicroRaftTransport of(
+            MicroRaftCallback callback, ManagedLink link, long group, LongFunction<MemberId> memberOf) {
         Function<Message, Envelope> wrap = message -> new Envelope(memberOf.apply(message.getTo()), group, message);
         Consumer<Message> send = message -> link.send(wrap.apply(message));
         return new MicroRaftTransport(
-                mapping,
+                callback,
                 send,
                 replica -> link.isReachable(memberOf.apply(replica.value())),
-                new ChunkUploads(mapping, send, (message, data) -> link.sendSnapshot(wrap.apply(message), data)));
+                new ChunkUploads(
+                        callback.mapping(), send, (message, data) -> link.sendSnapshot(wrap.apply(message), data)));
     }
 
     private MicroRaftTransport(
-            RaftpbMapping mapping,
+            MicroRaftCallback callback,
             Consumer<Message> send,
             Predicate<MemberId> isReachable,
             @Nullable ChunkUploads chunks) {
         this.chunks = chunks;
-        this.mapping = mapping;
+        this.mapping = callback.mapping();
+        this.sequenceNumbers = callback.sequenceNumbers();
         this.send = send;
         this.isReachable = isReachable;
     }
@@ -110,6 +117,7 @@ public final class MicroRaftTransport implements Transport {
             } else if (message instanceof AppendEntriesRequest) {
                 long lastSent = raftpb.getIndex() + raftpb.getEntriesCount();
                 lastAcceptedIndex = Math.max(lastAcceptedIndex, Math.max(lastSent, raftpb.getCommit()));
+                raftpb = sequenceNumbers.omitFrom(raftpb);
             } else if (message instanceof AppendEntriesFailureResponse) {
                 raftpb = raftpb.toBuilder().setIndex(lastAcceptedIndex).build();
             }

@@ -36,7 +36,8 @@ import java.io.IOException;
  * </table>
  *
  * <p>MicroRaft-specific values, such as sequence numbers, are encoded in the message context as a {@link
- * MessageContext}. All endpoints must be {@link MemberEndpoint}s. Their URLs are included in each membership change and
+ * MessageContext}. {@link MicroRaftTransport} omits the sequence numbers from steady appends, so that those fit
+ * msgappv2's compact frame. All endpoints must be {@link MemberEndpoint}s. Their URLs are included in each membership change and
  * snapshot. Immutable.
  */
 public final class RaftpbMapping {

@@ -3,6 +3,7 @@ package dev.rafthttp.microraft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.microraft.fixture.MicroRaftMessages;
@@ -30,7 +31,8 @@ class ChunkUploadsTest {
     private final RaftpbMapping mapping = new RaftpbMapping(MicroRaftMessages.GROUP, models, OperationCodec.strings());
     private final List<Message> posts = new ArrayList<>();
     private final List<Upload> uploads = new ArrayList<>();
-    private final MicroRaftTransport transport = new MicroRaftTransport(mapping, recording());
+    private final MicroRaftTransport transport =
+            new MicroRaftTransport(new MicroRaftCallback(new MemberId(1), mapping, removed -> {}), recording());
 
     private record Upload(Message message, SnapshotSource data, CompletableFuture<Void> outcome) {}
 

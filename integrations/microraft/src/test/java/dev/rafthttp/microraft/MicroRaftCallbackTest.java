@@ -7,6 +7,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.microraft.fixture.MicroRaftMessages;
+import dev.rafthttp.microraft.proto.MessageContext;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.ExpectedErrors;
@@ -14,6 +15,7 @@ import dev.rafthttp.testkit.LogLines;
 import io.microraft.RaftNode;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.message.AppendEntriesFailureResponse;
+import io.microraft.model.message.AppendEntriesRequest;
 import io.microraft.model.message.RaftMessage;
 import io.microraft.report.RaftTerm;
 import java.io.IOException;
@@ -68,6 +70,37 @@ class MicroRaftCallbackTest {
                 .extracting(call -> ((AppendEntriesFailureResponse) call).getFlowControlSequenceNumber())
                 .as("only the last rejection carries the sequence number")
                 .containsExactly(0L, 0L, 0L, rejection.getFlowControlSequenceNumber());
+    }
+
+    @Test
+    void shouldRestoreFlowControlNumberOnlyInLastRejection() throws Exception {
+        AppendEntriesRequest append = (AppendEntriesRequest) random.append(List.of(random.entry("x")));
+        Message sent = callback.sequenceNumbers()
+                .omitFrom(mapping.write(MemberEndpoint.of(2), append).toBuilder()
+                        .setIndex(29)
+                        .setContext(MessageContext.newBuilder()
+                                .setFlowControlSequenceNumber(7)
+                                .build()
+                                .toByteString())
+                        .build());
+        term = append.getTerm();
+        callback.attach(node());
+
+        process(Message.newBuilder()
+                .setType(MessageType.MsgAppResp)
+                .setFrom(2)
+                .setTo(1)
+                .setTerm(term)
+                .setReject(true)
+                .setRejectHint(30)
+                .setIndex(25)
+                .setContext(sent.getContext())
+                .build());
+
+        assertThat(sent.getContext()).isEmpty();
+        assertThat(calls)
+                .extracting(call -> ((AppendEntriesFailureResponse) call).getFlowControlSequenceNumber())
+                .containsExactly(0L, 0L, 0L, 7L);
     }
 
     @Test

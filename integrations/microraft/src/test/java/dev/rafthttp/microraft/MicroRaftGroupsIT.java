@@ -10,6 +10,8 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.PeerStatus.Encoding;
 import dev.rafthttp.microraft.fixture.Leaders;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -95,6 +97,24 @@ class MicroRaftGroupsIT {
         assertThat(threads()).isEqualTo(6);
         close();
         eventually().until(() -> threads() == 0);
+    }
+
+    @Test
+    void shouldSendCompactFramesWhenGroupsTakeTurns() {
+        LongStream.rangeClosed(1, 5).forEach(group -> createGroup(group, 0x11, 0x12, 0x13));
+
+        for (int round = 0; round < 30; round++) {
+            LongStream.rangeClosed(1, 5).forEach(group -> write(group, "x"));
+        }
+
+        List<Encoding> lanes = members.stream()
+                .flatMap(member -> member.transport().status().peers().stream())
+                .flatMap(peer -> peer.lanes().values().stream())
+                .map(PeerStatus.LaneStatus::encoding)
+                .toList();
+        assertThat(lanes.stream().mapToLong(Encoding::compactFrames).sum())
+                .isGreaterThan(
+                        2 * lanes.stream().mapToLong(Encoding::fullFrames).sum());
     }
 
     /**

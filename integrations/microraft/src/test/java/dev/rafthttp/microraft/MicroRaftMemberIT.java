@@ -11,12 +11,15 @@ import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
+import dev.rafthttp.PeerStatus.Encoding;
 import dev.rafthttp.microraft.fixture.Leaders;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.microraft.MembershipChangeMode;
+import io.microraft.Ordered;
+import io.microraft.QueryPolicy;
 import io.microraft.RaftConfig;
 import io.microraft.RaftNode;
 import io.microraft.RaftNodeStatus;
@@ -45,6 +48,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.awaitility.core.ConditionFactory;
@@ -177,6 +181,37 @@ class MicroRaftMemberIT {
         assertThat(installedChunks.equals(snapshotChunks))
                 .as("installed chunks match the snapshot")
                 .isTrue();
+    }
+
+    @Test
+    void shouldSendCompactFramesAfterLinearizableReadsAndLeaderChange() throws IOException {
+        start(1, 2, 3);
+        for (int leader : List.of(1, 2)) {
+            lead(leader);
+            onLeader(MicroRaftMemberIT::read);
+            long compactBefore = frames(leader, Encoding::compactFrames);
+            long fullBefore = frames(leader, Encoding::fullFrames);
+
+            for (int i = 0; i < 40; i++) {
+                onLeader(node -> node.replicate("x"));
+            }
+
+            assertThat(frames(leader, Encoding::compactFrames) - compactBefore)
+                    .isGreaterThan(4 * (frames(leader, Encoding::fullFrames) - fullBefore))
+                    .isPositive();
+        }
+    }
+
+    private static CompletableFuture<Ordered<Object>> read(RaftNode leader) {
+        return leader.query("read", QueryPolicy.LINEARIZABLE, Optional.empty(), Optional.empty());
+    }
+
+    private long frames(int id, ToLongFunction<Encoding> count) {
+        return member(id).transport().status().peers().stream()
+                .flatMap(peer -> peer.lanes().values().stream())
+                .map(PeerStatus.LaneStatus::encoding)
+                .mapToLong(count)
+                .sum();
     }
 
     @Test

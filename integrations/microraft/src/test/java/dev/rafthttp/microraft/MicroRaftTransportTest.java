@@ -28,7 +28,8 @@ class MicroRaftTransportTest {
             new RaftpbMapping(MicroRaftMessages.GROUP, new DefaultRaftModelFactory(), OperationCodec.strings());
     private final List<Message> sent = new ArrayList<>();
     private final Set<MemberId> reachable = new HashSet<>();
-    private final MicroRaftTransport transport = new MicroRaftTransport(mapping, recording());
+    private final MicroRaftCallback callback = new MicroRaftCallback(new MemberId(1), mapping, removed -> {});
+    private final MicroRaftTransport transport = new MicroRaftTransport(callback, recording());
 
     @Test
     void shouldAddressMessageToEndpointMember() {
@@ -71,7 +72,7 @@ class MicroRaftTransportTest {
     @ExpectedErrors("IllegalStateException: simulated failure")
     void shouldLogErrorWhenSendFails() {
         MicroRaftTransport closed = new MicroRaftTransport(
-                mapping,
+                callback,
                 message -> {
                     throw new IllegalStateException("simulated failure");
                 },

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.microraft.fixture.NoOpStateMachine;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.ExpectedErrors;
@@ -15,13 +16,11 @@ import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.log.RaftGroupMembersView;
 import io.microraft.model.log.SnapshotChunk;
 import io.microraft.model.message.InstallSnapshotRequest.InstallSnapshotRequestBuilder;
-import io.microraft.statemachine.StateMachine;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /** Runs one member of a three-member group and simulates the others. */
@@ -55,7 +54,7 @@ class StallWatchIT {
                     .setLeaderHeartbeatPeriodSecs(1)
                     .setLeaderHeartbeatTimeoutSecs(1)
                     .build())
-            .setTransport(new MicroRaftTransport(mapping, message -> sent.add(message.getType()), peer -> true))
+            .setTransport(new MicroRaftTransport(callback, message -> sent.add(message.getType()), peer -> true))
             .setStateMachine(new NoOpStateMachine())
             .build();
 
@@ -133,24 +132,6 @@ class StallWatchIT {
     }
 
     /** A no-op state machine; these tests commit nothing. */
-    private static final class NoOpStateMachine implements StateMachine {
-        @Override
-        public Object runOperation(long commitIndex, Object operation) {
-            return operation;
-        }
-
-        @Override
-        public void takeSnapshot(long commitIndex, Consumer<Object> chunks) {}
-
-        @Override
-        public void installSnapshot(long commitIndex, List<Object> chunks) {}
-
-        @Override
-        public Object getNewTermOperation() {
-            return "";
-        }
-    }
-
     private void process(Message message) throws IOException {
         callback.process(new Envelope(new MemberId(message.getFrom()), Envelope.NO_GROUP, message));
     }

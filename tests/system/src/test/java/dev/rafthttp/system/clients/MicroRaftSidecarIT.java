@@ -14,6 +14,7 @@ import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.extension.Extension;
 import dev.rafthttp.microraft.MemberEndpoint;
+import dev.rafthttp.microraft.MicroRaftCallback;
 import dev.rafthttp.microraft.MicroRaftGroups;
 import dev.rafthttp.microraft.MicroRaftMember;
 import dev.rafthttp.microraft.MicroRaftTransport;
@@ -192,7 +193,8 @@ class MicroRaftSidecarIT extends SidecarFixture {
         RaftModelFactory models = new DefaultRaftModelFactory();
         SafetyChecker checker = new SafetyChecker(1, violation -> {});
         Transport transport = new MicroRaftTransport(
-                new RaftpbMapping("group", models, OperationCodec.strings()),
+                new MicroRaftCallback(
+                        endpoint(1).id(), new RaftpbMapping("group", models, OperationCodec.strings()), removed -> {}),
                 message -> checker.saw(message, 0),
                 peer -> true);
         RaftMessage vote = models.createVoteResponseBuilder()
