@@ -1189,11 +1189,17 @@ components:
         roundTripP50Nanos: {$ref: "#/components/schemas/Count"}
         roundTripP99Nanos: {$ref: "#/components/schemas/Count"}
         encoding:
-          description: The lane's checksums and compression. For the pipeline, describes snapshots to the peer.
+          description: The lane's frames, checksums and compression. For the pipeline, describes snapshots to the peer.
           type: object
-          required: [checksums, bytesBefore, bytesAfter, checksumMismatches]
+          required: [compactFrames, fullFrames, checksums, bytesBefore, bytesAfter, checksumMismatches]
           additionalProperties: false
           properties:
+            compactFrames:
+              description: The number of MsgApps sent in msgappv2's compact frame. Always 0 on the other lanes.
+              $ref: "#/components/schemas/Count"
+            fullFrames:
+              description: The number of MsgApps sent in its full frame. Always 0 on the other lanes.
+              $ref: "#/components/schemas/Count"
             checksums:
               description: Whether the last stream to the peer has checksums.
               type: boolean

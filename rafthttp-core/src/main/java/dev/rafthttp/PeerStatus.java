@@ -73,7 +73,7 @@ public record PeerStatus(
      * @param roundTripP50Nanos the median round-trip time of recent link heartbeats, or 0 if none has been measured
      * @param roundTripP99Nanos the 99th percentile of those round-trip times
      * @param lastFailure the last failure of a dial, stream or post, if any. Explains why a lane is detached
-     * @param encoding the lane's checksum and compression status
+     * @param encoding the lane's frames, checksums and compression
      */
     public record LaneStatus(
             boolean attached,
@@ -91,8 +91,12 @@ public record PeerStatus(
             Encoding encoding) {}
 
     /**
-     * The checksum and compression status of a lane. For the pipeline, the values refer to outbound snapshots.
+     * How a lane's messages are encoded. For the pipeline, the values refer to outbound snapshots.
      *
+     * @param compactFrames the number of MsgApps sent in msgappv2's compact frame, which has only the entries and the
+     *     commit index. A MsgApp qualifies if it continues the previous one in the same term, and has no context. Always
+     *     0 unless the lane is {@link Lane#MSGAPP}
+     * @param fullFrames the number of other MsgApps sent on that lane
      * @param checksums whether the last outbound stream used checksums
      * @param compression the compression algorithm of that stream, if any
      * @param bytesBefore the uncompressed size of the data written to compressed outbound streams
@@ -100,13 +104,15 @@ public record PeerStatus(
      * @param checksumMismatches the number of inbound streams, posts and snapshot parts that were corrupted in transit
      */
     public record Encoding(
+            long compactFrames,
+            long fullFrames,
             boolean checksums,
             Optional<String> compression,
             long bytesBefore,
             long bytesAfter,
             long checksumMismatches) {
-        /** The status of a lane that uses neither checksums nor compression. */
-        public static final Encoding NONE = new Encoding(false, Optional.empty(), 0, 0, 0);
+        /** The status of a lane that has sent no MsgApp, and uses neither checksums nor compression. */
+        public static final Encoding NONE = new Encoding(0, 0, false, Optional.empty(), 0, 0, 0);
     }
 
     /**

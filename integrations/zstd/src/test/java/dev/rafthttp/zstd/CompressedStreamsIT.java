@@ -1,6 +1,7 @@
 package dev.rafthttp.zstd;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import com.github.luben.zstd.ZstdInputStream;
@@ -67,7 +68,14 @@ class CompressedStreamsIT {
         Member before = start(2, builder -> builder);
         one.connect(before);
         exchange(one, before);
-        assertThat(encodings(one, before)).containsOnly(new Encoding(true, Optional.empty(), 0, 0, 0));
+        assertThat(encodings(one, before))
+                .extracting(
+                        Encoding::checksums,
+                        Encoding::compression,
+                        Encoding::bytesBefore,
+                        Encoding::bytesAfter,
+                        Encoding::checksumMismatches)
+                .containsOnly(tuple(true, Optional.empty(), 0L, 0L, 0L));
 
         before.close();
         one.transport.removePeer(before.id);

@@ -25,6 +25,7 @@ import dev.rafthttp.raftpb.SnapshotMetadata;
 public final class MsgAppV2Encoder implements FrameEncoder {
     private final AppendState own;
     private final int maxFrameBytes;
+    private int compactFrames;
 
     /**
      * @param local the writer's member ID
@@ -46,10 +47,18 @@ public final class MsgAppV2Encoder implements FrameEncoder {
         if (continues(state, message) && isCarriedByAppEntries(message) && fitsAppEntries(message)) {
             encodeAppEntries(message, out);
             state.index += message.getEntriesCount();
+            compactFrames++;
         } else {
             encodeMsgApp(message, out);
             state.follow(message);
         }
+    }
+
+    /** Returns the number of AppEntries frames that were encoded since the last call. */
+    public int takeCompactFrames() {
+        int count = compactFrames;
+        compactFrames = 0;
+        return count;
     }
 
     @Override

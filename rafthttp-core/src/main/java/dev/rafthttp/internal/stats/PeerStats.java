@@ -55,6 +55,8 @@ public final class PeerStats implements InternalListener {
         final AtomicLong delivered = new AtomicLong();
         final AtomicLong inDoubt = new AtomicLong();
         final AtomicLongArray dropped = new AtomicLongArray(REASONS.length);
+        final AtomicLong compactFrames = new AtomicLong();
+        final AtomicLong fullFrames = new AtomicLong();
         final AtomicLong bytesBefore = new AtomicLong();
         final AtomicLong bytesAfter = new AtomicLong();
         final AtomicLong mismatches = new AtomicLong();
@@ -148,6 +150,12 @@ public final class PeerStats implements InternalListener {
         of(lane).compression = compression;
     }
 
+    /** Counts the outbound frames of msgappv2. */
+    public void framed(Lane lane, int compact, int full) {
+        of(lane).compactFrames.addAndGet(compact);
+        of(lane).fullFrames.addAndGet(full);
+    }
+
     /** Counts outbound bytes before and after compression. Both sizes include data that was sent uncompressed. */
     public void compressed(Lane lane, int before, int after) {
         of(lane).bytesBefore.addAndGet(before);
@@ -201,6 +209,8 @@ public final class PeerStats implements InternalListener {
                 counters.roundTrips.quantile(0.99),
                 Optional.ofNullable(counters.lastFailure),
                 new Encoding(
+                        counters.compactFrames.get(),
+                        counters.fullFrames.get(),
                         counters.hasChecksums,
                         counters.compression,
                         counters.bytesBefore.get(),

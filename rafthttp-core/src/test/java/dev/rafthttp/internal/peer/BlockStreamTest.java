@@ -61,7 +61,7 @@ class BlockStreamTest {
 
         long frameBytes = 2L * Long.BYTES + SMALL.getSerializedSize() + LARGE.getSerializedSize();
         assertThat(harness.status(Lane.MESSAGE).encoding())
-                .isEqualTo(new Encoding(true, Optional.of("deflate"), frameBytes, sink.bytes().length, 0));
+                .isEqualTo(new Encoding(0, 0, true, Optional.of("deflate"), frameBytes, sink.bytes().length, 0));
     }
 
     @Test

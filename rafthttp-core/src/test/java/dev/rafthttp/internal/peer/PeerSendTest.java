@@ -14,6 +14,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus.Encoding;
 import dev.rafthttp.PeerStatus.LaneFailure;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.RemovedMemberException;
@@ -32,6 +33,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -43,6 +45,20 @@ class PeerSendTest {
 
     private final ScriptedSink msgApp = new ScriptedSink();
     private final ScriptedSink message = new ScriptedSink();
+
+    @Test
+    void shouldCountCompactAndFullFramesAcrossStreams() {
+        harness.attach(StreamType.MSGAPP, msgApp);
+        LongStream.of(1, 2, 3, 9).forEach(index -> harness.send(app(index)));
+        harness.settle();
+        harness.attach(StreamType.MSGAPP, new ScriptedSink());
+        LongStream.of(10, 11).forEach(index -> harness.send(app(index)));
+        harness.settle();
+
+        assertThat(harness.status(Lane.MSGAPP).encoding())
+                .extracting(Encoding::compactFrames, Encoding::fullFrames)
+                .containsExactly(3L, 3L);
+    }
 
     @Test
     @Timeout(20)

@@ -95,6 +95,13 @@ enum Metric {
             "rafthttp_in_doubt_messages_total",
             Labels.LANE,
             "Number of messages sent to the peer that may not have been delivered"),
+    COMPACT_FRAMES(
+            COUNTER,
+            "rafthttp_sent_compact_frames_total",
+            Labels.LANE,
+            "Number of MsgApps sent in msgappv2's compact frame"),
+    FULL_FRAMES(
+            COUNTER, "rafthttp_sent_full_frames_total", Labels.LANE, "Number of MsgApps sent in msgappv2's full frame"),
     QUEUED_MESSAGES(GAUGE, "rafthttp_queued_messages", Labels.LANE, "Number of messages waiting to be sent"),
     PROCESS_FAILURES(
             COUNTER,

@@ -173,6 +173,8 @@ final class PeerMeters implements PeerListener {
             series.addLane(Metric.STREAM_ATTACHED, type.lane(), now -> flag(now.attached()));
             series.addLane(Metric.STREAM_BATCHED, type.lane(), now -> flag(now.batched()));
         }
+        series.addLane(Metric.COMPACT_FRAMES, Lane.MSGAPP, now -> now.encoding().compactFrames());
+        series.addLane(Metric.FULL_FRAMES, Lane.MSGAPP, now -> now.encoding().fullFrames());
         series.addSnapshots(Metric.SNAPSHOTS_SENDING, Direction.OUTBOUND);
         series.addSnapshots(Metric.SNAPSHOTS_RECEIVING, Direction.INBOUND);
         publish(true);

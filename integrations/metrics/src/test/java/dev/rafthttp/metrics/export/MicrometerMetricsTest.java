@@ -40,6 +40,12 @@ class MicrometerMetricsTest {
                         .gauge()
                         .value())
                 .isEqualTo(3);
+        assertThat(registry.get("rafthttp_sent_compact_frames")
+                        .functionCounter()
+                        .count())
+                .isEqualTo(9);
+        assertThat(registry.get("rafthttp_sent_full_frames").functionCounter().count())
+                .isEqualTo(1);
         assertThat(registry.get("rafthttp_round_trip")
                         .tags("lane", "message")
                         .functionTimer()

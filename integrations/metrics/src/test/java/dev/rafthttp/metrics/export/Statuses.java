@@ -27,7 +27,19 @@ final class Statuses {
     /** Starts an active peer with three queued messages in each lane. */
     static PeerListener start(TransportListener transport, MemberId id, SnapshotProgress... snapshots) {
         LaneStatus lane = new LaneStatus(
-                true, false, 3, 300, 2, 10, 8, 0, Map.of(), 0, 0, Optional.empty(), PeerStatus.Encoding.NONE);
+                true,
+                false,
+                3,
+                300,
+                2,
+                10,
+                8,
+                0,
+                Map.of(),
+                0,
+                0,
+                Optional.empty(),
+                new PeerStatus.Encoding(9, 1, false, Optional.empty(), 0, 0, 0));
         PeerStatus status = new PeerStatus(
                 id,
                 List.of(),

@@ -61,7 +61,7 @@ class DocumentsTest {
                 7,
                 8,
                 Optional.of(new LaneFailure(NOW, "connection refused")),
-                new PeerStatus.Encoding(true, Optional.of("zstd"), 100, 9, 1));
+                new PeerStatus.Encoding(2, 1, true, Optional.of("zstd"), 100, 9, 1));
         PeerStatus peer = new PeerStatus(
                 MemberId.parse("b"),
                 List.of(URI.create("http://10.0.0.2:2380")),
@@ -107,7 +107,8 @@ class DocumentsTest {
                         + "\"inDoubt\":5,\"dropped\":{\"queue_full\":6},"
                         + "\"roundTripP50Nanos\":7,\"roundTripP99Nanos\":8,\"lastFailure\":{"
                         + "\"time\":\"2026-11-30T20:00:00Z\",\"reason\":\"connection refused\"},"
-                        + "\"encoding\":{\"checksums\":true,\"compression\":\"zstd\",\"bytesBefore\":100,"
+                        + "\"encoding\":{\"compactFrames\":2,\"fullFrames\":1,"
+                        + "\"checksums\":true,\"compression\":\"zstd\",\"bytesBefore\":100,"
                         + "\"bytesAfter\":9,\"checksumMismatches\":1}}},"
                         + "\"probeRoundTripNanos\":60,"
                         + "\"snapshots\":[{\"direction\":\"to\",\"term\":\"2\",\"index\":\"18446744073709551615\","

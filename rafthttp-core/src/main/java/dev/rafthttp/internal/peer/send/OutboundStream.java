@@ -7,6 +7,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.GroupEncoder;
+import dev.rafthttp.internal.codec.MsgAppV2Encoder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
@@ -320,6 +321,10 @@ public final class OutboundStream {
             // doubt.
             sent.enter();
             counters.sent(bufferedMessages);
+            if (bufferedMessages > 0 && encoder instanceof MsgAppV2Encoder appends) {
+                int compact = appends.takeCompactFrames();
+                events.stats().framed(type.lane(), compact, bufferedMessages - compact);
+            }
         }
         addHeartbeatIfDue();
     }
