@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 
 /**
  * Runs the demo: starts a cluster, applies a write load, kills and restarts the leader, and then checks that the
@@ -35,6 +36,7 @@ final class Demo {
     private final StopSignal stop;
     private final Duration timeout;
     private final WriteStats stats = new WriteStats();
+    private final Links links = new Links();
 
     /**
      * @param out receives the progress and the summary
@@ -60,7 +62,7 @@ final class Demo {
             thread.setDaemon(true);
             return thread;
         });
-        try (KvCluster cluster = new KvCluster(options.members(), options.seed(), options.keep())) {
+        try (KvCluster cluster = new KvCluster(options.members(), options.seed(), options.keep(), links::listenerOf)) {
             return run(cluster, timer);
         } catch (StoppedException stopped) {
             out.println("stopped before the replicas were compared");
@@ -76,12 +78,7 @@ final class Demo {
 
     private int run(KvCluster cluster, ScheduledExecutorService timer) throws StoppedException, StalledException {
         cluster.start();
-        cluster.peerUrls().forEach((id, url) -> out.println("member " + id + " at " + url));
-        cluster.kvUrls()
-                .forEach((id, url) ->
-                        out.println("member " + id + " serves keys at " + url + KvServer.KEYS_PATH + "{key}"));
-        out.println(options.writers() + (options.writers() == 1 ? " writer, " : " writers, ")
-                + options.duration().toSeconds() + " s, seed " + options.seed());
+        printSettings(cluster);
         leader(cluster);
 
         WriterPool load = new WriterPool(
@@ -108,6 +105,18 @@ final class Demo {
         return summary.exitStatus();
     }
 
+    private void printSettings(KvCluster cluster) {
+        String ports = cluster.peerUrls().values().stream()
+                .map(url -> Integer.toString(url.getPort()))
+                .collect(Collectors.joining(", "));
+        out.println(options.members() + " members on the loopback ports " + ports);
+        cluster.kvUrls()
+                .forEach((id, url) ->
+                        out.println("member " + id + " serves keys at " + url + KvServer.KEYS_PATH + "{key}"));
+        out.println(options.writers() + (options.writers() == 1 ? " writer, " : " writers, ")
+                + options.duration().toSeconds() + " s, seed " + options.seed());
+    }
+
     /**
      * Kills the leader and restarts it after the other members have compacted their logs, which forces a snapshot
      * transfer. Returns the time from the kill to the next acknowledged write.
@@ -116,9 +125,10 @@ final class Demo {
         KvNode victim = leader(cluster);
         MemberId id = victim.id();
         long killed = System.nanoTime();
+        progress.note("killed member " + id + " (the leader)");
+        links.watchOutageOf(id, progress::note);
         cluster.kill(id);
         stats.leaderKilled();
-        progress.note("killed member " + id + " (the leader)");
         await("no write was acknowledged after the leader was killed", stats.firstAfterFailover()::isDone);
         Duration pause = Duration.ofNanos(stats.firstAfterFailover().join() - killed);
         progress.note("member " + leader(cluster).id() + " is the new leader");
@@ -154,8 +164,8 @@ final class Demo {
                 stats.latencies(),
                 stats.retryCount(),
                 failoverPause,
-                cluster.snapshotInstalls(),
                 replicas,
+                links.counts(),
                 problems);
     }
 

@@ -11,8 +11,9 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Prints a progress line every second and a line for each event. Not thread-safe. */
+/** Prints a progress line at intervals, and a line for each event. Only {@link #note} is thread-safe. */
 final class Progress {
+    private static final int INTERVAL_SECONDS = 2;
     private final KvCluster cluster;
     private final WriteStats stats;
     private final PrintStream out;
@@ -31,7 +32,7 @@ final class Progress {
     void start(ScheduledExecutorService timer) {
         out.printf(Locale.ROOT, "%8s  %8s  %6s  %12s  %10s%n", "time", "leader", "term", "committed", "writes/s");
         out.flush();
-        ticker = timer.scheduleAtFixedRate(this::printProgress, 1, 1, TimeUnit.SECONDS);
+        ticker = timer.scheduleAtFixedRate(this::printProgress, INTERVAL_SECONDS, INTERVAL_SECONDS, TimeUnit.SECONDS);
     }
 
     void stop() {
@@ -55,7 +56,7 @@ final class Progress {
                 leader.map(node -> node.id().toString()).orElse("-"),
                 leader.map(node -> Integer.toString(node.term())).orElse("-"),
                 committed,
-                committed - lastCommitted);
+                (committed - lastCommitted) / INTERVAL_SECONDS);
         out.flush();
         lastCommitted = committed;
     }

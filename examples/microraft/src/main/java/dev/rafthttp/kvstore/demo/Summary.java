@@ -6,6 +6,7 @@ import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
@@ -17,8 +18,8 @@ import org.HdrHistogram.Histogram;
  * @param latencies the write latencies in nanoseconds, including retries
  * @param retries the number of retried attempts
  * @param failoverPause the time from killing the leader to the next acknowledged write
- * @param snapshotInstalls the number of snapshots installed from other members
  * @param replicas the final state of each member
+ * @param links what the transports have counted
  * @param problems descriptions of replica differences and lost writes; empty on success
  */
 record Summary(
@@ -27,8 +28,8 @@ record Summary(
         Histogram latencies,
         long retries,
         Duration failoverPause,
-        int snapshotInstalls,
         List<Replica> replicas,
+        Map<Links.Link, Links.Counts> links,
         List<String> problems) {
 
     /** The maximum number of problems to print, so that a bug that affects every key does not flood the output. */
@@ -63,7 +64,6 @@ record Summary(
                 seconds(failoverPause),
                 KvNode.LEADER_TIMEOUT_SECONDS);
         line(out, "retried attempts", "%,d", retries);
-        line(out, "snapshot installs", "%d", snapshotInstalls);
         line(
                 out,
                 "replicas",
@@ -80,7 +80,26 @@ record Summary(
         if (problems.size() > MAX_PRINTED_PROBLEMS) {
             out.println("  and " + (problems.size() - MAX_PRINTED_PROBLEMS) + " more");
         }
+        printLinks(out);
         out.flush();
+    }
+
+    private void printLinks(PrintStream out) {
+        out.printf("%n  link      MsgApps   compact  |  all messages: delivered   dropped  in doubt%n");
+        links.forEach((link, counts) -> {
+            long appends = counts.compactFrames() + counts.fullFrames();
+            out.printf(
+                    Locale.ROOT,
+                    "  %-6s  %,9d  %8s  |  %,23d  %,8d  %,8d%n",
+                    link.from() + " -> " + link.to(),
+                    appends,
+                    appends == 0
+                            ? "-"
+                            : String.format(Locale.ROOT, "%.1f %%", 1000 * counts.compactFrames() / appends / 10.0),
+                    counts.delivered(),
+                    counts.dropped(),
+                    counts.inDoubt());
+        });
     }
 
     private double writesPerSecond() {

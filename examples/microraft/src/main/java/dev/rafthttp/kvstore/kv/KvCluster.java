@@ -5,6 +5,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.kvstore.store.MemberDisk;
 import dev.rafthttp.kvstore.store.MemoryDisk;
 import dev.rafthttp.microraft.MemberEndpoint;
+import dev.rafthttp.spi.TransportListener;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -22,14 +23,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 
 /**
  * A cluster whose members all run in this process on free loopback ports. A restarted member keeps its address and its
  * persistent state.
  *
- * <p>A single thread must start, kill, restart and close the members and call {@link #snapshotInstalls}. All other
- * methods are thread-safe.
+ * <p>A single thread must start, kill, restart and close the members. All other methods are thread-safe.
  */
 public final class KvCluster implements AutoCloseable {
     /** An arbitrary nonzero cluster ID. */
@@ -46,14 +47,16 @@ public final class KvCluster implements AutoCloseable {
     private final SortedMap<MemberId, KvNode> running = new ConcurrentSkipListMap<>();
     private final SortedMap<MemberId, URI> kvUrls;
     private final Map<MemberId, KvServer> kvServers = new HashMap<>();
-    private int killedMemberInstalls;
+    private final Function<MemberId, TransportListener> listeners;
 
     /**
      * @param size the number of members, which are numbered from 1
      * @param seed the random seed for election timeouts
      * @param serving whether each member also serves its keys over HTTP
+     * @param listeners returns the listener for each new transport of a member
      */
-    public KvCluster(int size, long seed, boolean serving) {
+    public KvCluster(int size, long seed, boolean serving, Function<MemberId, TransportListener> listeners) {
+        this.listeners = listeners;
         List<MemberId> members =
                 LongStream.rangeClosed(1, size).mapToObj(MemberId::new).toList();
         List<URI> free = freeUrls(2 * size);
@@ -129,7 +132,6 @@ public final class KvCluster implements AutoCloseable {
         node.close();
         stopServing(id);
         running.remove(id);
-        killedMemberInstalls += node.snapshotInstalls();
     }
 
     /** Restarts a killed member with its previous address and persistent state. */
@@ -140,12 +142,6 @@ public final class KvCluster implements AutoCloseable {
         return startMember(id);
     }
 
-    /** Returns the total number of snapshots installed from other members. */
-    public int snapshotInstalls() {
-        return killedMemberInstalls
-                + running.values().stream().mapToInt(KvNode::snapshotInstalls).sum();
-    }
-
     @Override
     public void close() {
         running.values().forEach(KvNode::close);
@@ -154,7 +150,12 @@ public final class KvCluster implements AutoCloseable {
     }
 
     private KvNode startMember(MemberId id) {
-        KvNode node = new KvNode(group, id, disk(id), embedded -> {}, new Random(random.nextLong()));
+        KvNode node = new KvNode(
+                group,
+                id,
+                disk(id),
+                member -> member.transport(transport -> transport.listener(listeners.apply(id))),
+                new Random(random.nextLong()));
         node.start();
         running.put(id, node);
         URI kvUrl = kvUrls.get(id);

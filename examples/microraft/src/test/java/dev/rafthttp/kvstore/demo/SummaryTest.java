@@ -9,6 +9,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
@@ -41,6 +42,11 @@ class SummaryTest {
                 .doesNotContain("key-20:");
     }
 
+    @Test
+    void shouldNotRoundShareOfCompactFramesUp() {
+        assertThat(printed(summary(List.of()))).containsIgnoringWhitespaces("1 -> 2  10,000  99.9 %  |  12,000  3  4");
+    }
+
     private static Summary summary(List<String> problems) {
         return new Summary(
                 1,
@@ -48,8 +54,8 @@ class SummaryTest {
                 new Histogram(3),
                 0,
                 Duration.ofSeconds(2),
-                1,
                 List.of(new Replica(new MemberId(1), 10, new TreeMap<>())),
+                Map.of(new Links.Link(new MemberId(1), new MemberId(2)), new Links.Counts(9_999, 1, 12_000, 3, 4)),
                 problems);
     }
 

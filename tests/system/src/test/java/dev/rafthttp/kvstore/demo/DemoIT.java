@@ -36,7 +36,16 @@ class DemoIT {
         assertThat(text())
                 .containsPattern("killed member \\d \\(the leader\\)")
                 .containsPattern("member \\d installed a snapshot")
-                .contains("3 (equal), 4,096 keys", "none lost");
+                .contains("3 (equal), 4,096 keys", "none lost")
+                .containsSubsequence("killed member", "are reported as lost", "restarted", "are open again");
+        assertThat(Pattern.compile("(?m)^  (\\d) -> \\d +[\\d,]{3,} +([\\d.]+) %")
+                        .matcher(text())
+                        .results()
+                        .toList())
+                .as("the links of both leaders in%n%s", text())
+                .hasSizeGreaterThan(2)
+                .allSatisfy(
+                        link -> assertThat(Double.parseDouble(link.group(2))).isGreaterThan(95));
         assertTransportsAreClosed();
     }
 
@@ -83,12 +92,11 @@ class DemoIT {
     }
 
     private void assertTransportsAreClosed() {
-        assertThat(Pattern.compile("(?m)^member \\d at http://(.*):(\\d+)$")
-                        .matcher(text())
-                        .results())
+        Matcher ports = Pattern.compile("loopback ports (.*)").matcher(text());
+        assertThat(ports.find()).isTrue();
+        assertThat(ports.group(1).split(", "))
                 .hasSize(3)
-                .allSatisfy(url -> assertThatThrownBy(
-                                () -> new Socket(url.group(1), Integer.parseInt(url.group(2))).close())
+                .allSatisfy(port -> assertThatThrownBy(() -> new Socket("127.0.0.1", Integer.parseInt(port)).close())
                         .isInstanceOf(ConnectException.class));
     }
 

@@ -7,6 +7,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;
 import java.net.URI;
@@ -30,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class KvServerIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-    private final KvCluster cluster = new KvCluster(3, 1, true);
+    private final KvCluster cluster = new KvCluster(3, 1, true, member -> TransportListener.NONE);
     private final HttpClient client = HttpClient.newHttpClient();
 
     @BeforeEach
