@@ -2,6 +2,7 @@ package dev.rafthttp.system.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.system.Loopback;
 import dev.rafthttp.system.dist.Distribution;
 import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.ChildProcess;
@@ -18,6 +19,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -98,6 +101,31 @@ class DocumentedCommandsIT {
     @Test
     void shouldRunReadmeCommands() throws Exception {
         run("README.md");
+    }
+
+    @Test
+    void shouldPrintMessageWhenReadmeSnippetIsPastedIntoMain() throws Exception {
+        String readme = Files.readString(CHECKOUT.resolve("README.md"));
+        Matcher snippet = Pattern.compile("(?s)```java\\n(.*?)```").matcher(readme);
+        assertThat(snippet.find()).isTrue();
+        Path source = Files.writeString(directory.resolve("Snippet.java"), """
+                import com.google.protobuf.ByteString;
+                import dev.rafthttp.*;
+                import dev.rafthttp.raftpb.*;
+                import dev.rafthttp.transport.*;
+                import java.util.concurrent.*;
+
+                class Snippet {
+                    public static void main(String[] args) {
+                %s
+                    }
+                }
+                """.formatted(snippet.group(1)));
+
+        try (Loopback loopback = new Loopback()) {
+            assertThat(Command.of(loopback.command(Jvm.source(source).words())).check())
+                    .contains("type: MsgApp", "hello");
+        }
     }
 
     @Tag("docs")
