@@ -29,7 +29,6 @@ class ConformanceIT {
     }
 
     @TestFactory
-    @Tag("conformance")
     Stream<DynamicTest> shouldPassAsSidecarInEtcdDialect() throws Exception {
         return sidecar(Dialect.ETCD);
     }

@@ -42,7 +42,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Overloads a sidecar with a small heap, and verifies that every request terminates and that the sidecar recovers. */
-@Tag("stress")
 class SmallHeapIT extends SidecarFixture {
     private static final int HEAP_MIB = 64;
     private static final int HUGE = 100 << 20;
@@ -179,6 +178,7 @@ class SmallHeapIT extends SidecarFixture {
         assertThat(node.nextMessage()).isEqualTo(message);
     }
 
+    @Tag("stress")
     @Test
     void shouldRejectRequestsAboveHeapDerivedLimits() throws Exception {
         start(nodeA);
@@ -198,6 +198,7 @@ class SmallHeapIT extends SidecarFixture {
         assertMessagesFlow();
     }
 
+    @Tag("stress")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldNotAccumulateReportsWhenNodeDoesNotReadThem(boolean inGroups) throws Exception {
@@ -216,6 +217,7 @@ class SmallHeapIT extends SidecarFixture {
         assertNodeReceives();
     }
 
+    @Tag("stress")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldRejectIncompleteRequestsWithThousandsOfFields(boolean onPeerPort) throws Exception {
@@ -232,6 +234,7 @@ class SmallHeapIT extends SidecarFixture {
         assertMessagesFlow();
     }
 
+    @Tag("stress")
     @Test
     void shouldLimitConnectionsByHeapSize() throws Exception {
         start(nodeA);
@@ -245,6 +248,7 @@ class SmallHeapIT extends SidecarFixture {
         assertMessagesFlow();
     }
 
+    @Tag("stress")
     @Test
     void shouldSurviveFloodOfAbandonedRequests() throws Exception {
         start(nodeA);
