@@ -86,7 +86,7 @@ const (
 
 // A Message is a Raft message with its route.
 type Message struct {
-	// Member is the recipient of a sent message, or the authenticated sender of a received one.
+	// Member is the recipient of a sent message, or the sender of a received one.
 	Member uint64
 
 	// Group is the Raft group, or 0 if the node has only one.

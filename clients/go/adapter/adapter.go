@@ -38,7 +38,7 @@ type Codec[M any] interface {
 // An Envelope is a message of a Raft group. Within a group, From and To are replica IDs, which may differ from member
 // IDs.
 type Envelope[M any] struct {
-	// Member is the recipient of a sent message, or the authenticated sender of a received one.
+	// Member is the recipient of a sent message, or the sender of a received one.
 	Member  uint64
 	Group   uint64
 	Message M

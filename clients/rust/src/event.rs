@@ -9,7 +9,7 @@ use crate::snapshot::Offer;
 /// An encoded Raft message with its route.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Message {
-    /// The recipient, or the authenticated sender.
+    /// The recipient, or the sender.
     pub member: u64,
     /// The Raft group, or 0 if the node has only one.
     pub group: u64,

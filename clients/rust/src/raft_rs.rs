@@ -26,7 +26,7 @@ const MAX_DELIVERIES: usize = 4096;
 /// A Raft message with its route. Within a group, the message's `from` and `to` are replica IDs.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Envelope {
-    /// The recipient, or the authenticated sender.
+    /// The recipient, or the sender.
     pub member: u64,
     /// The Raft group, or 0 if the node has only one.
     pub group: u64,

@@ -37,7 +37,7 @@ class Peer:
 
 @dataclass(frozen=True)
 class Message:
-    member: int  # The recipient, or the authenticated sender.
+    member: int  # The recipient, or the sender.
     raftpb: bytes  # An encoded raftpb.Message.
     group: int = 0
 

@@ -10,7 +10,8 @@ import java.util.Objects;
  * {@link #NO_GROUP}. In any other group, the message's {@code from} and {@code to} fields are replica IDs, which the
  * transport ignores.
  *
- * @param peer the recipient of an outgoing message, or the authenticated sender of an incoming one
+ * @param peer the recipient of an outgoing message, or the sender of an incoming one. The sender is authenticated only
+ *     under mutual TLS; otherwise it is the ID that the request states
  * @param group the unsigned group ID, or {@link #NO_GROUP}
  * @param message the message, which is delivered unchanged
  */

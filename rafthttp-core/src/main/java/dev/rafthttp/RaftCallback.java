@@ -45,8 +45,8 @@ public interface RaftCallback {
      * {@code to} is the local member and that {@code from} is the sending peer. In MsgProp, MsgReadIndex and
      * MsgTransferLeader, {@code from} may be any member that has not been removed.
      *
-     * @param envelope the message and its authenticated sender. If groups are enabled, the group may be unknown to the
-     *     application; otherwise it is {@link Envelope#NO_GROUP}
+     * @param envelope the message and its {@linkplain Envelope#peer sender}. If groups are enabled, the group may be
+     *     unknown to the application; otherwise it is {@link Envelope#NO_GROUP}
      * @return a stage that completes when Raft accepts the message. Exceptional completion is equivalent to throwing
      * @throws java.util.concurrent.RejectedExecutionException if Raft is shutting down. On a stream, the exception is
      *     logged and reading continues. A post fails with status 503
