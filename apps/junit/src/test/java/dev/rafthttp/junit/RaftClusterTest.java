@@ -63,6 +63,16 @@ class RaftClusterTest {
     }
 
     @Test
+    void shouldReportThatStateMachineProgressIsIgnored() {
+        cluster.setTimeout(Duration.ofMillis(1));
+        cluster.ignoreStateMachineProgress();
+
+        assertThatThrownBy(() -> cluster.runNemesis("split-vote"))
+                .hasMessageContaining("ignored: state-machine-progress")
+                .satisfies(RaftClusterTest::deleteEvidence);
+    }
+
+    @Test
     void shouldFailRunWhenNoNodeIsRunning() {
         cluster.setTimeout(Duration.ofMillis(1));
 

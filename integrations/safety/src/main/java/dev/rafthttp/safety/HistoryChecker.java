@@ -84,8 +84,8 @@ public final class HistoryChecker {
     /**
      * Checks a message that a member has sent to the envelope's peer.
      *
-     * @return false for a vote that may be the response to a request of an earlier term than it states. Withhold it from
-     *     a {@link SafetyChecker}, which would take it for a vote in that term
+     * @return false for a vote that may be the response to a request of another term than it states. Withhold it
+     *     from a {@link SafetyChecker}, which would take it for a vote in that term
      */
     public boolean sent(MemberId sender, Envelope envelope, long timeMillis) {
         boolean isUnambiguous = true;

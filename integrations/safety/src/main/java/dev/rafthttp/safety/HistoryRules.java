@@ -74,7 +74,7 @@ final class HistoryRules {
         this.coverage = coverage;
     }
 
-    /** Returns false for a vote that may be the response to a request of an earlier term than it states. */
+    /** Returns false for a vote that may be the response to a request of another term than it states. */
     boolean sent(MemberHistory from, MemberHistory to, Message message, Seen seen) {
         boolean isReliable = !SafetyChecker.isUnchecked(message) && elections.isRetained(seen.term());
         if (seen.term() > 0 && !elections.isRetained(seen.term())) {
@@ -113,7 +113,10 @@ final class HistoryRules {
 
     void delivered(MemberHistory from, MemberHistory to, Message message, Seen seen) {
         switch (message.getType()) {
-            case MsgVote -> elections.of(from, seen.term()).pendingVoters.add(to);
+            case MsgVote -> {
+                elections.of(from, seen.term()).pendingVoters.add(to);
+                to.askedBy.add(from);
+            }
             case MsgVoteResp -> {
                 if (!message.getReject()) {
                     elections.of(to, seen.term()).votes.add(from);
@@ -223,7 +226,7 @@ final class HistoryRules {
 
     // Voters.
 
-    /** Returns false for a vote that may be the response to a request of an earlier term. */
+    /** Returns false for a vote that may be the response to a request of another term. */
     private boolean respondedToCandidate(
             MemberHistory voter, MemberHistory candidate, Message response, Seen seen, boolean isReliable) {
         Candidacy candidacy = elections.of(candidate, seen.term());
@@ -248,7 +251,8 @@ final class HistoryRules {
             pending.stream()
                     .filter(asked -> !matchesRequest || asked.term > seen.term())
                     .forEach(asked -> asked.votes.add(voter));
-            return earlier.isEmpty();
+            // Only a vote that nobody has asked for cannot belong to another request.
+            return isReliable ? !voter.askedBy.contains(candidate) : earlier.isEmpty();
         }
         voter.electorate.add(candidate);
         checkDurableTerm(voter, seen);
@@ -270,6 +274,10 @@ final class HistoryRules {
         KeptEntry kept = lastKeptEntry(voter, vote.term());
         Candidacy.Request request = candidacy.request;
         if (kept == null || kept.position.term() == 0 || request == null || !isStated(request.last())) {
+            return;
+        }
+        if (kept.proof.seen().term() >= vote.term()) {
+            // It may be repeating the vote that elected this term's leader.
             return;
         }
         coverage.evaluated(ELECTION_RESTRICTION);

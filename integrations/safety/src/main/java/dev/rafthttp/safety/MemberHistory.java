@@ -16,6 +16,9 @@ final class MemberHistory {
     /** Those whom it has asked for a vote, or voted for. */
     final Set<MemberHistory> electorate = new HashSet<>();
 
+    /** The candidates whose vote requests it has received. */
+    final Set<MemberHistory> askedBy = new HashSet<>();
+
     /** Whether it has campaigned or granted a vote. */
     boolean hasVoted;
 

@@ -31,8 +31,8 @@ public enum SafetyProperty {
     /** A member does not vote for a candidate that lacks a committed entry which it acknowledged (section 5.4.1). */
     ELECTION_RESTRICTION,
     /**
-     * A member keeps the committed entries that it acknowledged, or that it needed its own replica to commit, also across
-     * a restart (figure 2).
+     * A member keeps the committed entries that it acknowledged, or that it needed its own replica to commit, also
+     * across a restart (figure 2).
      */
     DURABLE_LOG,
     /** After a restart, a member's term is not below one in which it voted or acknowledged entries (figure 2). */

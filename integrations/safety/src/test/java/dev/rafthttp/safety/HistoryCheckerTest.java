@@ -150,7 +150,38 @@ class HistoryCheckerTest {
 
         assertThat(send(message(MsgVoteResp, C, A, 4))).isFalse();
         assertThat(send(message(MsgVoteResp, C, B, 4))).isTrue();
-        assertThat(send(message(MsgVoteResp, C, A, 4))).isTrue();
+    }
+
+    @Test
+    void shouldWithholdVoteThatLeavesAfterLaterAcknowledgements() {
+        campaign(C, 3, at(1, 1), B);
+        elect(A, 4, at(3, 2), B);
+        replicate(append(A, B, 4, at(3, 2), 4));
+        replicate(append(A, B, 4, at(4, 4), 4));
+
+        assertThat(send(message(MsgVoteResp, B, C, 4))).isFalse();
+    }
+
+    @Test
+    void shouldWithholdVoteThatStatesVotersPreviousTerm() {
+        elect(A, 3, at(3, 2), C);
+        campaign(B, 4, at(3, 2), C);
+
+        assertThat(send(message(MsgVoteResp, C, B, 3))).isFalse();
+    }
+
+    @Test
+    void shouldAcceptVoteThatIsRepeatedAfterRestart() {
+        elect(A, 3, at(3, 2), B);
+        replicate(append(A, B, 3, at(3, 2), 3));
+        announce(A, 3, 4);
+        connect(B, Start.RECOVERED);
+        Message request = message(MsgVote, A, B, 3).setIndex(3).setLogTerm(2).build();
+        checker.delivered(new MemberId(A), Envelope.of(request), 0);
+
+        send(message(MsgVoteResp, B, A, 3));
+
+        assertThat(violations).isEmpty();
     }
 
     @Test
