@@ -37,8 +37,8 @@ import java.io.IOException;
  *
  * <p>MicroRaft-specific values, such as sequence numbers, are encoded in the message context as a {@link
  * MessageContext}. {@link MicroRaftTransport} omits the sequence numbers from steady appends, so that those fit
- * msgappv2's compact frame. All endpoints must be {@link MemberEndpoint}s. Their URLs are included in each membership change and
- * snapshot. Immutable.
+ * msgappv2's compact frame. All endpoints must be {@link MemberEndpoint}s. Their URLs are included in each membership
+ * change and snapshot. Immutable.
  */
 public final class RaftpbMapping {
     private final RaftModelFactory models;

@@ -10,8 +10,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Keeps MicroRaft's two sequence numbers out of a leader's steady appends, because msgappv2's compact frame cannot carry
- * a context. A follower only copies the numbers into its response. Serves one node. Thread-safe.
+ * Keeps MicroRaft's two sequence numbers out of a leader's steady appends, because msgappv2's compact frame cannot
+ * carry a context. A follower only copies the numbers into its response. Serves one node. Thread-safe.
  *
  * <ul>
  *   <li>The <em>flow control number</em> allows the leader to send its next append. It is remembered here, and restored
@@ -32,9 +32,12 @@ final class SequenceNumbers {
     /** The append that each follower has yet to respond to. MicroRaft has one in flight. */
     @GuardedBy("this") private final Map<Long, Append> unanswered = new HashMap<>();
 
-    private record Append(long previousIndex, long lastIndex, long flowControlNumber) {
-        /** A follower whose log is full accepts only the first entries. */
-        boolean isAnsweredBy(Message response) {
+    private record Append(long previousIndex, long lastIndex, long flowControlNumber, boolean hasContext) {
+        boolean isAnsweredBy(Message response, MessageContext context) {
+            if (hasContext || !response.getContext().isEmpty()) {
+                return context.getFlowControlSequenceNumber() == flowControlNumber;
+            }
+            // A follower whose log is full accepts only the first entries.
             return response.getReject()
                     ? response.getRejectHint() == previousIndex + 1
                     : response.getIndex() > previousIndex && response.getIndex() <= lastIndex;
@@ -54,14 +57,14 @@ final class SequenceNumbers {
             return flowControlNumber == 0 ? withFlowControlNumber(request, context, NO_NUMBER) : request;
         }
         long follower = request.getTo();
-        // A retry keeps its numbers, because a late response to the first attempt would match it too.
-        boolean isRetry = unanswered.remove(follower) != null;
-        if (isRetry || context.getQuerySequenceNumber() > acknowledgedQueries.getOrDefault(follower, 0L)) {
-            return request;
-        }
+        // A retry keeps its numbers, because a late response to an earlier attempt would match it too.
+        boolean keepsContext = unanswered.containsKey(follower)
+                || context.getQuerySequenceNumber() > acknowledgedQueries.getOrDefault(follower, 0L);
         long lastIndex = request.getIndex() + request.getEntriesCount();
-        unanswered.put(follower, new Append(request.getIndex(), lastIndex, flowControlNumber));
-        return request.toBuilder().setContext(ByteString.EMPTY).build();
+        unanswered.put(follower, new Append(request.getIndex(), lastIndex, flowControlNumber, keepsContext));
+        return keepsContext
+                ? request
+                : request.toBuilder().setContext(ByteString.EMPTY).build();
     }
 
     /**
@@ -79,7 +82,7 @@ final class SequenceNumbers {
             acknowledgedQueries.merge(follower, context.getQuerySequenceNumber(), Math::max);
         }
         Append append = unanswered.get(follower);
-        if (append == null || !response.getContext().isEmpty() || !append.isAnsweredBy(response)) {
+        if (append == null || !append.isAnsweredBy(response, context)) {
             return response;
         }
         unanswered.remove(follower);

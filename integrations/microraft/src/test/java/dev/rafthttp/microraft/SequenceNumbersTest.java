@@ -55,11 +55,13 @@ class SequenceNumbersTest {
     @Test
     void shouldSendNumberWithRetryWhenResponseIsLostOrLate() throws IOException {
         Message first = append(10, 0, 7);
-        Message retry = append(10, 0, 8);
+        Message second = append(10, 0, 8);
+        Message third = append(10, 0, 9);
 
         assertThat(received(accepted(first))).isEqualTo(context(0, 0));
-        assertThat(received(accepted(retry))).isEqualTo(context(0, 8));
-        assertThat(append(12, 0, 9).getContext()).isEmpty();
+        assertThat(received(accepted(second))).isEqualTo(context(0, 8));
+        assertThat(received(accepted(third))).isEqualTo(context(0, 9));
+        assertThat(append(12, 0, 10).getContext()).isEmpty();
     }
 
     @Test
