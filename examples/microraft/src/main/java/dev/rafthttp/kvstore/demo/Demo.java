@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BooleanSupplier;
@@ -88,7 +89,7 @@ final class Demo {
         progress.start(timer);
         load.start();
         stop.awaitTime(start + (long) (options.duration().toNanos() * KILL_AFTER));
-        Duration failoverPause = failOver(cluster, progress);
+        Duration failoverPause = failOver(cluster, progress, timer);
         stop.awaitTime(start + options.duration().toNanos());
         load.stop();
         stop.await(load::isDone, timeout);
@@ -121,12 +122,13 @@ final class Demo {
      * Kills the leader and restarts it after the other members have compacted their logs, which forces a snapshot
      * transfer. Returns the time from the kill to the next acknowledged write.
      */
-    private Duration failOver(KvCluster cluster, Progress progress) throws StoppedException, StalledException {
+    private Duration failOver(KvCluster cluster, Progress progress, Executor printer)
+            throws StoppedException, StalledException {
         KvNode victim = leader(cluster);
         MemberId id = victim.id();
         long killed = System.nanoTime();
         progress.note("killed member " + id + " (the leader)");
-        links.watchOutageOf(id, progress::note);
+        links.watchOutageOf(id, event -> printer.execute(() -> progress.note(event)));
         cluster.kill(id);
         stats.leaderKilled();
         await("no write was acknowledged after the leader was killed", stats.firstAfterFailover()::isDone);
@@ -143,6 +145,7 @@ final class Demo {
                         .isPresent());
         KvNode restarted = cluster.restart(id);
         progress.note("member " + id + " restarted at index " + restarted.appliedIndex());
+        await("the streams to member " + id + " did not reopen", links::isOutageOver);
         await("member " + id + " did not receive a snapshot", () -> restarted.snapshotInstalls() > 0);
         progress.note("member " + id + " installed a snapshot");
         return pause;

@@ -56,9 +56,17 @@ final class Links {
         return sender;
     }
 
-    /** Tells the timeline when the other members have lost all streams to a member, and when they have them again. */
+    /**
+     * Reports when the other members have lost all streams to a member, and when they have them again.
+     *
+     * @param timeline called on a transport's thread, so it must not block
+     */
     synchronized void watchOutageOf(MemberId member, Consumer<String> timeline) {
         outage = new Outage(member, timeline, false);
+    }
+
+    synchronized boolean isOutageOver() {
+        return outage == null;
     }
 
     /** Returns the counts of each link, ordered by sender and recipient. */

@@ -37,7 +37,7 @@ class DemoIT {
                 .containsPattern("killed member \\d \\(the leader\\)")
                 .containsPattern("member \\d installed a snapshot")
                 .contains("3 (equal), 4,096 keys", "none lost")
-                .containsSubsequence("killed member", "are reported as lost", "restarted", "are open again");
+                .containsSubsequence("killed member", "are reported as lost", "are open again");
         assertThat(Pattern.compile("(?m)^  (\\d) -> \\d +[\\d,]{3,} +([\\d.]+) %")
                         .matcher(text())
                         .results()
