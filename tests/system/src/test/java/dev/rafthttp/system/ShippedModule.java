@@ -22,11 +22,12 @@ enum ShippedModule {
     SESSION_PROTOCOL("clients/protocol"),
     SIDECAR_CLIENT("clients/java", CORE, SESSION_PROTOCOL),
     MICRORAFT("integrations/microraft", SERVER, SIDECAR_CLIENT),
-    ADMIN("libs/admin", SERVER, METRICS, ZSTD, SAFETY),
+    ADMIN("libs/admin", SERVER, METRICS, ZSTD),
     SIDECAR("apps/sidecar", ADMIN, SESSION_PROTOCOL),
     RELAY("apps/relay", ADMIN),
-    JUNIT("apps/junit", RELAY, SIDECAR, SIDECAR_CLIENT),
-    CLI("apps/cli", SIDECAR, RELAY),
+    NEMESIS("apps/nemesis", SIDECAR, RELAY, SAFETY),
+    JUNIT("apps/junit", NEMESIS, SIDECAR_CLIENT),
+    CLI("apps/cli", NEMESIS),
     KVSTORE("examples/microraft", MICRORAFT);
 
     /** The main classes of all modules. */
