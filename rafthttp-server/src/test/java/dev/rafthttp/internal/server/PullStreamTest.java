@@ -212,6 +212,8 @@ class PullStreamTest {
             assertThat(older.readBytes(frames(heartbeat(1)).length)).isEqualTo(frames(heartbeat(1)));
             try (DialingPeer newer = DialingPeer.onPull(member, StreamType.MESSAGE)) {
                 assertThat(older.isAborted()).isTrue();
+                // The lane still counts as attached to the old stream until it has recorded the loss.
+                await().until(() -> status(Lane.MESSAGE).lastFailure().isPresent());
                 awaitAttached(StreamType.MESSAGE);
 
                 send(heartbeat(2));
