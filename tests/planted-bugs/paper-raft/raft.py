@@ -188,7 +188,8 @@ class Raft:
         self.role = "follower"
         self.reset_timer()
         if previous >= len(self.log) or self.log[previous][0] != request["prevLogTerm"]:
-            return self.reply(peer, request, False, hint=len(self.log) if previous >= len(self.log) else self.commit + 1)
+            hint = len(self.log) if previous >= len(self.log) else self.commit + 1
+            return self.reply(peer, request, False, hint=hint)
         for index, entry in enumerate(entries, previous + 1):
             if index >= len(self.log) or self.log[index][0] != entry[0]:
                 self.log[index:] = [entry]

@@ -94,8 +94,8 @@ public record PeerStatus(
      * How a lane's messages are encoded. For the pipeline, the values refer to outbound snapshots.
      *
      * @param compactFrames the number of MsgApps sent in msgappv2's compact frame, which has only the entries and the
-     *     commit index. A MsgApp qualifies if it continues the previous one in the same term, and has no context. Always
-     *     0 unless the lane is {@link Lane#MSGAPP}
+     *     commit index. A MsgApp qualifies if it continues the previous one in the same term, and has no context.
+     *     Always 0 unless the lane is {@link Lane#MSGAPP}
      * @param fullFrames the number of other MsgApps sent on that lane
      * @param checksums whether the last outbound stream used checksums
      * @param compression the compression algorithm of that stream, if any

@@ -24,8 +24,8 @@ public interface RaftCallback {
     CompletionStage<Void> ACCEPTED = CompletableFuture.completedFuture(null);
 
     /**
-     * Processes a received message. Must not block a transport thread. Messages from the same stream are processed in order. Messages from
-     * different streams, posts or peers may be processed concurrently.
+     * Processes a received message. Must not block a transport thread. Messages from the same stream are processed in
+     * order. Messages from different streams, posts or peers may be processed concurrently.
      *
      * <p>To apply backpressure, return an incomplete stage, and complete it on any thread when Raft accepts the
      * message. No thread blocks, and the sender still considers this member alive. The effect depends on the group:

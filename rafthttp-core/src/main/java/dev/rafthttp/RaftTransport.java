@@ -152,8 +152,8 @@ public interface RaftTransport extends AutoCloseable {
 
     /**
      * Adds a member that is not a peer yet but needs messages to catch up; etcd's {@code AddRemote}. A remote is not
-     * probed, and is dialed only when there is a message for it. Does nothing if the member is already a peer or remote.
-     * Adding the member as a peer keeps its streams if the URLs and the dialect are the same.
+     * probed, and is dialed only when there is a message for it. Does nothing if the member is already a peer or
+     * remote. Adding the member as a peer keeps its streams if the URLs and the dialect are the same.
      *
      * @throws IllegalArgumentException under the same conditions as {@link #addPeer}
      */

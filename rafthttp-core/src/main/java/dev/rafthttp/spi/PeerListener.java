@@ -8,7 +8,8 @@ import dev.rafthttp.raftpb.MessageType;
  *
  * <p>An event is emitted after the state change that it announces, so it is safe to wait for an event and then act. For
  * example, when an outbound stream is reported as lost, its queue has been dropped, the peer's status counts the drops,
- * and a message that is sent now waits for the next stream or is posted. The status may also show later changes.
+ * and a message that is sent now waits for the next dial, is dropped, or in etcd's dialect is posted. The status may
+ * also show later changes.
  *
  * <p>Methods may be called concurrently on any thread, and must not block. They are called without a lock, and may call
  * the transport. Stream events are ordered per lane and direction. {@link #sent} and {@link #received} run on the

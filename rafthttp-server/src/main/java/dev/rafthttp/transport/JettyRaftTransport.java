@@ -96,8 +96,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
      * <p>In Jetty 12.1, a malformed request can corrupt the input of another connection. Only the transport's own
      * server is protected from this bug, so use {@link Builder#listen} if untrusted clients can reach the port.
      *
-     * @param context a context at the root path. The server's idle timeout must exceed {@link Builder#streamTimeout}, and
-     *     filters on these paths must support asynchronous requests
+     * @param context a context at the root path. The server's idle timeout must exceed {@link Builder#streamTimeout},
+     *     and filters on these paths must support asynchronous requests
      * @throws IllegalStateException if {@link Builder#accessLimits} changes a limit other than the minimum body rate
      */
     void mountOn(ServletContextHandler context);
@@ -524,8 +524,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Sets the executor for the transport's own tasks. The transport never shuts it down. Defaults to a pool of up to 200 daemon
-         * threads.
+         * Sets the executor for the transport's own tasks. The transport never shuts it down. Defaults to a pool of up
+         * to 200 daemon threads.
          *
          * @param executor must start new tasks while others block, like a cached pool or virtual threads. The client
          *     occupies one thread, each listen address two, and each snapshot transfer one

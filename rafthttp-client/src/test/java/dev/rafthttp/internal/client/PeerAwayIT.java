@@ -19,7 +19,7 @@ import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.transport.HttpDestination;
 import org.junit.jupiter.api.Test;
 
-/** Simulates a one-hour peer outage in virtual time, with real dials, posts and probes. */
+/** Simulates a one-hour peer outage in virtual time, with real dials and probes. */
 class PeerAwayIT {
     private static final Duration STEP = Duration.ofSeconds(10);
 

@@ -40,8 +40,8 @@ import java.util.function.Predicate;
  * Runs a callback on the node's executor, one call at a time. To the transport, this is an ordinary callback whose
  * stage is incomplete while the queue is full. See docs/adr/0022.
  *
- * <p>Most messages are accepted as soon as they are in their {@link PeerQueue}. Proposals, snapshots and the messages of
- * groups are {@link Call}s instead, whose source waits for the callback's own stage. One task at a time runs on the
+ * <p>Most messages are accepted as soon as they are in their {@link PeerQueue}. Proposals, snapshots and the messages
+ * of groups are {@link Call}s instead, whose source waits for the callback's own stage. One task at a time runs on the
  * executor, and delivers what has accumulated: first reports, then urgent messages, then those with entries.
  *
  * <p>Thread-safe. No lock is held while calling the executor or the callback.

@@ -52,7 +52,9 @@ final class PeerQueue {
      */
     record Item(Envelope envelope, long bytes, @Nullable CompletableFuture<Void> backpressure) {}
 
-    /** @param onReady notifies the consumer, which must then call {@link #take}, {@link #finish} and {@link #release} */
+    /**
+     * @param onReady notifies the consumer, which must then call {@link #take}, {@link #finish} and {@link #release}
+     */
     PeerQueue(MemoryBudget budget, int maxMessages, Consumer<PeerQueue> onReady, Consumer<Envelope> onDrop) {
         this.budget = budget;
         this.maxMessages = maxMessages;

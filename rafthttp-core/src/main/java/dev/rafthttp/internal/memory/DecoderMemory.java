@@ -39,7 +39,8 @@ public final class DecoderMemory {
         return new Reservation(budget, onGranted);
     }
 
-    @GuardedBy("this") @SuppressWarnings("GuardedBy") // Error Prone cannot tell that the stream belongs to this instance.
+    // Error Prone cannot tell that the stream belongs to this instance.
+    @GuardedBy("this") @SuppressWarnings("GuardedBy")
     private boolean grant(Reservation stream) {
         if (!stream.equals(privileged)) {
             long pooled = pooledBytes - stream.granted + stream.requested;

@@ -66,11 +66,11 @@ final class NameConstraints {
             Optional<NameConstraints> constraints = of(path.get(i)).filter(NameConstraints::hasRanges);
             if (constraints.isPresent()
                     && (crashesJdk(path) || constraints.get().isMisjudged(leaf))) {
-                throw new CertificateException(
-                        "Java " + Runtime.version().feature()
-                                + " cannot apply the IP address name constraints of intermediate CA "
-                                + CertificateNames.describe(path.get(i))
-                                + " to the other address family; use Java 25, or trust the certificate's issuer instead of its root");
+                throw new CertificateException("Java " + Runtime.version().feature()
+                        + " cannot apply the IP address name constraints of intermediate CA "
+                        + CertificateNames.describe(path.get(i))
+                        + " to the other address family; use Java 25,"
+                        + " or trust the certificate's issuer instead of its root");
             }
         }
     }

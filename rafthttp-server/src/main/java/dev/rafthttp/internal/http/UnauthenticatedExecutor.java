@@ -63,8 +63,8 @@ public final class UnauthenticatedExecutor {
     /** How far a connection has got. */
     private enum Stage {
         /**
-         * It has had no turn. The newest connection is served first. Hundreds of handshakes take longer than a dial may, so in
-         * arrival order, a member that shares their address would time out on every attempt.
+         * It has had no turn. The newest connection is served first. Hundreds of handshakes take longer than a dial
+         * may, so in arrival order, a member that shares their address would time out on every attempt.
          */
         NEW,
         /** Its handshake is half done, and finishes before another begins. Otherwise all of them might time out. */

@@ -15,7 +15,9 @@ import dev.rafthttp.internal.snapshot.StagingDirectory;
 public interface TransportInternals extends RaftTransport {
     /** The internal settings of a {@code JettyRaftTransport.Builder}. */
     interface Builder {
-        /** Replaces default behaviors of the transport. The callback is then called directly, and no mistake is logged. */
+        /**
+         * Replaces default behaviors of the transport. The callback is then called directly, and no mistake is logged.
+         */
         Builder hooks(TransportHooks hooks);
 
         /** Replaces Jetty's HTTP connections with an implementation that has stricter limits. */

@@ -488,8 +488,8 @@ public enum Step {
     },
 
     /**
-     * The leader is killed after a commit that needed its own replica. Its next vote request shows whether it had stored
-     * that.
+     * The leader is killed after a commit that needed its own replica. Its next vote request shows whether it had
+     * stored that.
      */
     RESTARTED_LEADER(Needs.RESTARTS) {
         @Override

@@ -7,7 +7,10 @@ import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.transport.JettyRaftTransport;
 
-/** Runs member 2 until it is interrupted, and prints the entries that it receives. The tutorial plays member 1 with curl. */
+/**
+ * Runs member 2 until it is interrupted, and prints the entries that it receives. The tutorial plays member 1 with
+ * curl.
+ */
 public final class Follower {
     private Follower() {}
 
