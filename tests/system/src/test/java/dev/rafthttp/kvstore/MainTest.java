@@ -74,7 +74,7 @@ class MainTest {
         int status = run(Map.of("RAFTHTTP_MEMBERS", "99", "RAFTHTTP_KEEP", "true"), "--members", "5");
 
         assertThat(status).isZero();
-        assertThat(text(out)).contains("member 5 at").contains("member 5 serves keys at");
+        assertThat(text(out)).contains("5 members").contains("member 5 serves keys at");
     }
 
     @Test
