@@ -143,8 +143,8 @@ final class Demo {
                 () -> cluster.leader()
                         .filter(leader -> leader.snapshotIndex() > compactedIndex)
                         .isPresent());
+        progress.note("restarting member " + id);
         KvNode restarted = cluster.restart(id);
-        progress.note("member " + id + " restarted at index " + restarted.appliedIndex());
         await("the streams to member " + id + " did not reopen", links::isOutageOver);
         await("member " + id + " did not receive a snapshot", () -> restarted.snapshotInstalls() > 0);
         progress.note("member " + id + " installed a snapshot");
