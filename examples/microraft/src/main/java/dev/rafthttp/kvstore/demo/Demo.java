@@ -80,7 +80,9 @@ final class Demo {
     private int run(KvCluster cluster, ScheduledExecutorService timer) throws StoppedException, StalledException {
         cluster.start();
         printSettings(cluster);
-        leader(cluster);
+        await(
+                "not every member found the leader",
+                () -> cluster.running().stream().allMatch(node -> node.leader().isPresent()));
 
         WriterPool load = new WriterPool(
                 options.writers(), () -> cluster.leader().map(KvStore.class::cast), stats, timer, options.seed());

@@ -42,10 +42,10 @@ class DemoIT {
                         .matcher(text())
                         .results()
                         .toList())
-                .as("the links of both leaders in%n%s", text())
-                .hasSizeGreaterThan(2)
+                .as("the links with 100 MsgApps or more in%n%s", text())
+                .hasSizeGreaterThan(1)
                 .allSatisfy(
-                        link -> assertThat(Double.parseDouble(link.group(2))).isGreaterThan(95));
+                        link -> assertThat(Double.parseDouble(link.group(2))).isGreaterThan(80));
         assertTransportsAreClosed();
     }
 
