@@ -128,6 +128,9 @@ class TestClusterIT extends SidecarFixture {
         assertThat(call("POST", "/v1/nemesis/applied", applied).statusCode()).isEqualTo(200);
         candidate.send(message(MessageType.MsgVote, 0, 1));
         voter.nextMessage();
+        // Only a member that has campaigned or voted counts toward a quorum.
+        voter.send(message(MessageType.MsgPreVote, 1, 0));
+        candidate.nextMessage();
         candidate.send(message(MessageType.MsgHeartbeat, 0, 1));
         assertThat(awaitChecked(2).get("violations").toString()).contains("election-quorum");
 
