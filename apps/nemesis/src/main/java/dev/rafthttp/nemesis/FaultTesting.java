@@ -64,17 +64,17 @@ public final class FaultTesting implements Interceptor, Endpoints {
         return new Extension(Optional.of(this), Extension.NONE.sessions(), this);
     }
 
-    /** @throws java.util.NoSuchElementException if faults are not injected */
+    /** Returns the fault injector. Throws if faults are not enabled. */
     public FaultInjector faults() {
         return faults.orElseThrow();
     }
 
-    /** @throws java.util.NoSuchElementException if safety is not checked */
+    /** Returns the safety checker. Throws if safety is not checked. */
     public SafetyWatch safety() {
         return safety.orElseThrow();
     }
 
-    /** @throws java.util.NoSuchElementException unless there are faults and a checker, for all members */
+    /** Returns the nemesis. Throws unless there are faults and a checker, for all members. */
     public Nemesis nemesis() {
         return nemesis.orElseThrow();
     }
