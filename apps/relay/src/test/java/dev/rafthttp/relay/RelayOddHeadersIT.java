@@ -11,10 +11,12 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Verifies that malformed headers never cause a 5xx response from the API or a frontend. */
+@Tag("stress")
 class RelayOddHeadersIT {
     /** Without these headers, a post is rejected before its other headers are parsed. */
     private static final String CLUSTER_HEADERS = "\nX-Etcd-Cluster-ID: cafe\nX-Server-Version: 3.6.0";

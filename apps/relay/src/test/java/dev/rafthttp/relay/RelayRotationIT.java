@@ -30,10 +30,12 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rotates the CA while messages flow through relays. Like etcd, the members never renew their streams. */
+@Tag("network")
 class RelayRotationIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration NEVER = Duration.ofDays(10_000);

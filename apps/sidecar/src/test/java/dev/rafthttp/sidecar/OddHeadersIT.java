@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.admin.fixture.OddHeaders;
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Verifies that malformed headers cause client errors on both the node and peer ports. */
+@Tag("stress")
 class OddHeadersIT extends SidecarPair {
     @BeforeEach
     void start() throws Exception {

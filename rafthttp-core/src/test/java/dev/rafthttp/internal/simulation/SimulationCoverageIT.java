@@ -7,9 +7,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the simulation reaches every scenario. {@link SimulationTest} replays a failed seed. */
+@Tag("simulation")
 class SimulationCoverageIT {
     private static final int SEEDS = 200;
 

@@ -14,10 +14,12 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests host names that etcd accepts but RFC 2396 forbids. The names are resolved from a hosts file. */
+@Tag("network")
 class HostNamesIT extends SidecarFixture {
     private ChildProcess start(String id, URI node, String dialect, String... peers) throws IOException {
         Path hosts = Files.writeString(

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.SidecarLauncher;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the log output of a healthy sidecar. */
+@Tag("service")
 class LogIT extends SidecarFixture {
     @ParameterizedTest
     @ValueSource(strings = {"info", "debug"})

@@ -11,9 +11,11 @@ import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.SidecarLauncher;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Sends SIGTERM to sidecar b while its node is attached. */
+@Tag("service")
 class ShutdownIT extends SidecarFixture {
     /** A grace period that is longer than any of the tests. */
     private static final String LONG_GRACE = "3600s";

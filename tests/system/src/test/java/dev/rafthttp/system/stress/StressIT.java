@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Verifies that heavy traffic neither exhausts the memory of a sidecar or relay nor blocks heartbeats. See {@link
  * StressRun}.
  */
+@Tag("stress")
 class StressIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -44,7 +45,6 @@ class StressIT {
         StressRun.run(Scenario.of(seed), home, directory);
     }
 
-    @Tag("stress")
     @Test
     void shouldDeliverAllEntriesToHealthyPeerWhile255PeersStall(@TempDir Path directory) throws IOException {
         Scenario scenario = Scenario.withFrozenPeers(255, 256);
@@ -90,7 +90,6 @@ class StressIT {
         return LongStream.range(first, first + Integer.getInteger("stress.seeds", 20));
     }
 
-    @Tag("stress")
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     void shouldBoundMemoryInRandomScenarios(long seed, @TempDir Path directory) {
