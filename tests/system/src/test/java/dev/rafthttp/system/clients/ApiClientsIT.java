@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.Toolchains;
 import java.nio.file.Files;
@@ -30,7 +31,11 @@ class ApiClientsIT extends SidecarPair {
         assertThat(tools)
                 .as("API tools directory (run .ci/install api-clients)")
                 .isDirectory();
-        a();
+        // Run the command line, which supplies the responses of the disabled testing features.
+        ChildProcess sidecar = commandOfA(List.of(), nodeA).start(directory.resolve("a.log"));
+        running.add(sidecar);
+        sidecar.awaitHealthy(nodeA);
+        attach(optionsOfA());
         b();
         awaitStreams();
     }
