@@ -2,6 +2,7 @@ package dev.rafthttp.internal.memory;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.util.Invariants;
+import dev.rafthttp.internal.util.Mailbox;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
@@ -46,9 +47,13 @@ public final class ChargeLedger {
         notifyAll();
     }
 
-    /** Asserts that nothing remains charged, unless Raft has stages pending. Call when the transport has closed. */
+    /**
+     * Asserts that nothing remains charged. Call when the transport has closed. Does nothing if Raft has stages
+     * pending, or if a listener has closed the transport during a write, which cannot end before the listener returns.
+     */
     public void assertSettled() {
-        assert awaitSettled() : Invariants.violation("a closed transport has not released " + bytes() + " bytes");
+        assert Mailbox.isInAny() || awaitSettled()
+                : Invariants.violation("a closed transport has not released " + bytes() + " bytes");
     }
 
     private synchronized long bytes() {

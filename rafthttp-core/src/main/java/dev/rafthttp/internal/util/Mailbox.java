@@ -82,6 +82,12 @@ public final class Mailbox implements Executor {
         assert Thread.currentThread().equals(owner) : Invariants.violation("called outside the mailbox");
     }
 
+    /** Returns whether this thread is handling an event of any mailbox. Slow, and meant for assertions. */
+    public static boolean isInAny() {
+        return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
+                .walk(frames -> frames.skip(1).anyMatch(frame -> frame.getDeclaringClass() == Mailbox.class));
+    }
+
     private void runTurn() {
         eventsLeft = TURN_EVENTS;
         do {
