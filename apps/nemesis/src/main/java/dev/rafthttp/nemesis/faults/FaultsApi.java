@@ -17,7 +17,11 @@ public final class FaultsApi {
 
     private FaultsApi() {}
 
-    /** @param members resolves member names and IDs, or throws {@link IllegalArgumentException} */
+    /**
+     * Handles a request for {@link #PATH}.
+     *
+     * @param members resolves member names and IDs, or throws {@link IllegalArgumentException}
+     */
     public static void handle(
             FaultInjector injector,
             Function<String, MemberId> members,

@@ -38,7 +38,11 @@ public final class NemesisApi {
         this.nemesis = nemesis;
     }
 
-    /** @param members resolves member names and IDs, or throws {@link IllegalArgumentException} */
+    /**
+     * Handles a request for one of the paths of the nemesis.
+     *
+     * @param members resolves member names and IDs, or throws {@link IllegalArgumentException}
+     */
     public void handle(
             Map<MemberId, String> names,
             Function<String, MemberId> members,
