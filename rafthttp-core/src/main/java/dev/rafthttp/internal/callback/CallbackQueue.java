@@ -50,14 +50,19 @@ final class CallbackQueue extends ForwardingCallback {
     /** How long one task keeps delivering. The node's own tasks on the executor, such as its timers, wait that long. */
     private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
+    /**
+     * After this many urgent messages have overtaken waiting entries, one message with entries is delivered. Otherwise a
+     * peer or group that sends urgent messages faster than the node handles them would starve all others' entries.
+     */
+    static final int MAX_OVERTAKES = 64;
+
     private final Executor executor;
     private final Function<MemberId, Optional<Peer>> peers;
     private final LongSupplier clock;
     private final RateLimitedLogger log;
     private final TransportConfig config;
-    private final Priority urgent = new Priority();
-    private final Priority bulk = new Priority();
-    private final MessageQueue calls;
+    private final Priority urgent;
+    private final Priority bulk;
     private final Queue<Runnable> reports = new ConcurrentLinkedQueue<>();
     private final Runnable submit = this::submit;
     private final Runnable turn = this::runTurn;
@@ -71,17 +76,26 @@ final class CallbackQueue extends ForwardingCallback {
     private volatile boolean isProcessingSnapshot;
     private volatile boolean closed;
 
-    /** Lets calls and queued entries take turns. Owned by the running task. */
-    private boolean prefersCalls;
+    /** The number of consecutive urgent messages for which entries have waited. Owned by the running task. */
+    private int overtakes;
 
     // Owned by the timer.
     private long checkedTurns;
     private int stalledChecks;
 
-    /** The peers' queues for one priority. */
+    /** The waiting messages of one priority. */
     private final class Priority {
         final Map<MemberId, PeerQueue> queues = new ConcurrentHashMap<>();
         final Queue<PeerQueue> ready = new ConcurrentLinkedQueue<>();
+        final MessageQueue calls = new MessageQueue(
+                config.memory(), config.capacities().queueMessages(), clock, CallbackQueue.this::dropped);
+
+        /** Lets the calls and the peers' queues take turns. Owned by the running task. */
+        boolean prefersCalls;
+
+        boolean hasMessages() {
+            return !ready.isEmpty() || calls.messages() > 0;
+        }
 
         PeerQueue queueOf(MemberId peer) {
             PeerQueue existing = queues.get(peer);
@@ -133,7 +147,8 @@ final class CallbackQueue extends ForwardingCallback {
         this.clock = clock;
         this.log = new RateLimitedLogger(CallbackQueue.class, clock);
         this.config = config;
-        this.calls = new MessageQueue(config.memory(), config.capacities().queueMessages(), clock, this::dropped);
+        this.urgent = new Priority();
+        this.bulk = new Priority();
     }
 
     @Override
@@ -141,7 +156,7 @@ final class CallbackQueue extends ForwardingCallback {
         if (!pausesStream(envelope)) {
             return enqueue(new Call(envelope, () -> next.process(envelope)));
         }
-        PeerQueue queue = (QueuedMessage.isBulk(envelope) ? bulk : urgent).queueOf(envelope.peer());
+        PeerQueue queue = priorityOf(envelope).queueOf(envelope.peer());
         if (closed) {
             queue.close();
         }
@@ -153,8 +168,12 @@ final class CallbackQueue extends ForwardingCallback {
         return enqueue(new Call(snapshot, () -> next.processSnapshot(snapshot)));
     }
 
+    private Priority priorityOf(Envelope envelope) {
+        return QueuedMessage.isBulk(envelope) ? bulk : urgent;
+    }
+
     private CompletionStage<Void> enqueue(Call call) {
-        calls.submit(call).thenRun(() -> {
+        priorityOf(call.envelope()).calls.submit(call).thenRun(() -> {
             if (!call.hasStarted) {
                 endDropped(call);
             }
@@ -192,7 +211,8 @@ final class CallbackQueue extends ForwardingCallback {
                     Failures.brief(e));
             // Allow the next attempt first. A message that is queued in between is then either dropped or scheduled.
             isScheduled.set(false);
-            calls.clear(DropReason.NO_NODE);
+            urgent.calls.clear(DropReason.NO_NODE);
+            bulk.calls.clear(DropReason.NO_NODE);
             discard(any -> true);
         }
     }
@@ -202,7 +222,7 @@ final class CallbackQueue extends ForwardingCallback {
             long start = clock.getAsLong();
             boolean mayHaveMore;
             do {
-                mayHaveMore = runReport() || runBatch(urgent, start) || runCall(false) || runBulk(start);
+                mayHaveMore = runReport() || runMessages(nextPriority(), start);
             } while (mayHaveMore && !isTurnOver(start));
         } finally {
             turns.incrementAndGet();
@@ -217,7 +237,7 @@ final class CallbackQueue extends ForwardingCallback {
     }
 
     private void scheduleIfReady() {
-        if (!reports.isEmpty() || !urgent.ready.isEmpty() || !bulk.ready.isEmpty() || calls.messages() > 0) {
+        if (!reports.isEmpty() || urgent.hasMessages() || bulk.hasMessages()) {
             schedule();
         }
     }
@@ -230,9 +250,19 @@ final class CallbackQueue extends ForwardingCallback {
         return report != null;
     }
 
-    private boolean runBulk(long startNanos) {
-        prefersCalls = !prefersCalls;
-        return (prefersCalls && runCall(true)) || runBatch(bulk, startNanos) || runCall(true);
+    /** Returns the priority of the next message, which is bulk if there is none. */
+    private Priority nextPriority() {
+        boolean isBulkOverdue = overtakes >= MAX_OVERTAKES && bulk.hasMessages();
+        return urgent.hasMessages() && !isBulkOverdue ? urgent : bulk;
+    }
+
+    private void recordDelivery(Priority priority) {
+        overtakes = priority.equals(urgent) && bulk.hasMessages() ? overtakes + 1 : 0;
+    }
+
+    private boolean runMessages(Priority priority, long startNanos) {
+        priority.prefersCalls = !priority.prefersCalls;
+        return (priority.prefersCalls && runCall(priority)) || runBatch(priority, startNanos) || runCall(priority);
     }
 
     /** Delivers one peer's messages until something else must come first. Returns false if none was ready. */
@@ -247,7 +277,8 @@ final class CallbackQueue extends ForwardingCallback {
         try {
             while (delivered < batch.size() && !queue.isClosed()) {
                 accepted = deliver(batch.get(delivered++).envelope());
-                if (!Stages.isDone(accepted) || isOvertaken(priority) || isTurnOver(startNanos)) {
+                recordDelivery(priority);
+                if (!Stages.isDone(accepted) || mustYield(priority) || isTurnOver(startNanos)) {
                     break;
                 }
             }
@@ -258,18 +289,20 @@ final class CallbackQueue extends ForwardingCallback {
         return true;
     }
 
-    private boolean isOvertaken(Priority priority) {
-        return !reports.isEmpty() || (priority.equals(bulk) && (!urgent.ready.isEmpty() || calls.messages() > 0));
+    /** Returns whether something else comes before the rest of a batch. */
+    private boolean mustYield(Priority priority) {
+        boolean isOtherPriorityDue = priority.equals(bulk) ? urgent.hasMessages() : overtakes >= MAX_OVERTAKES;
+        return isOtherPriorityDue || !reports.isEmpty() || priority.calls.messages() > 0;
     }
 
-    /** @param includesBulk false to run only an urgent call */
-    private boolean runCall(boolean includesBulk) {
-        MessageQueue.Dequeued dequeued = calls.messages() == 0 ? null : calls.poll(0, includesBulk, null);
+    private boolean runCall(Priority priority) {
+        MessageQueue.Dequeued dequeued = priority.calls.messages() == 0 ? null : priority.calls.poll(0, true, null);
         if (dequeued == null) {
             return false;
         }
         try {
             run((Call) dequeued.takeMessages().get(0));
+            recordDelivery(priority);
         } finally {
             dequeued.release();
         }
@@ -368,7 +401,8 @@ final class CallbackQueue extends ForwardingCallback {
     /** Drops all queued and later messages. A call in progress continues, and reports are still delivered. */
     void close() {
         closed = true;
-        calls.close(null);
+        urgent.calls.close(null);
+        bulk.calls.close(null);
         discard(any -> true);
     }
 }

@@ -41,6 +41,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the callback's queue and the warnings, with a manual executor and manual checks. */
@@ -154,6 +155,25 @@ class CallbackChainTest {
         raftThread.runAll();
 
         assertThat(calls).containsExactly("MsgApp 1", "unreachable 2", "MsgVote 9", "MsgApp 2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 0", "0, 8", "7, 0", "7, 8"})
+    void shouldDeliverEntriesWhileUrgentMessagesKeepArriving(long floodingGroup, long group) throws Exception {
+        raft = envelope -> {
+            if (envelope.message().getType() == MsgHeartbeat && calls.size() < 1000) {
+                receive(floodingGroup, MsgHeartbeat, 0, 1);
+            }
+            return RaftCallback.ACCEPTED;
+        };
+        receive(floodingGroup, MsgHeartbeat, 0, 1);
+        receive(group, MsgApp, 1, 1);
+        receive(group, MsgApp, 2, 1);
+
+        raftThread.runAll();
+
+        assertThat(calls.indexOf("MsgApp 1")).isEqualTo(CallbackQueue.MAX_OVERTAKES);
+        assertThat(calls.indexOf("MsgApp 2")).isEqualTo(2 * CallbackQueue.MAX_OVERTAKES + 1);
     }
 
     @Test
