@@ -123,7 +123,7 @@ final class CallbackQueue extends ForwardingCallback {
         }
     }
 
-    /** A message whose source waits for the result. It stays charged to the memory budget, which may drop it. */
+    /** A message whose source waits for the result. The memory budget may drop any but a received snapshot. */
     private static final class Call extends QueuedMessage {
         final Callable<CompletionStage<Void>> method;
         final CompletableFuture<Void> result = new CompletableFuture<>();
@@ -154,7 +154,8 @@ final class CallbackQueue extends ForwardingCallback {
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
         if (!pausesStream(envelope)) {
-            return enqueue(new Call(envelope, () -> next.process(envelope)));
+            Call call = new Call(envelope, () -> next.process(envelope));
+            return scheduleCall(call, priorityOf(envelope).calls.submit(call));
         }
         PeerQueue queue = priorityOf(envelope).queueOf(envelope.peer());
         if (closed) {
@@ -165,15 +166,18 @@ final class CallbackQueue extends ForwardingCallback {
 
     @Override
     public CompletionStage<Void> processSnapshot(Envelope snapshot) {
-        return enqueue(new Call(snapshot, () -> next.processSnapshot(snapshot)));
+        // Dropping this message would free little memory, and waste the whole transfer.
+        Call call = new Call(snapshot, () -> next.processSnapshot(snapshot));
+        return scheduleCall(call, bulk.calls.submitLossless(call));
     }
 
     private Priority priorityOf(Envelope envelope) {
         return QueuedMessage.isBulk(envelope) ? bulk : urgent;
     }
 
-    private CompletionStage<Void> enqueue(Call call) {
-        priorityOf(call.envelope()).calls.submit(call).thenRun(() -> {
+    /** @param dequeued completes when the call has run or has been dropped */
+    private CompletionStage<Void> scheduleCall(Call call, CompletionStage<Void> dequeued) {
+        dequeued.thenRun(() -> {
             if (!call.hasStarted) {
                 endDropped(call);
             }

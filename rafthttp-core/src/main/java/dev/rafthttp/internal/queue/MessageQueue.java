@@ -129,6 +129,12 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         return put(message, true);
     }
 
+    /** Adds a message like {@link #submit}, but never drops it for lack of memory. Its source must account for it. */
+    public CompletionStage<Void> submitLossless(QueuedMessage message) {
+        message.droppable = false;
+        return submit(message);
+    }
+
     private CompletionStage<Void> put(QueuedMessage message, boolean alwaysWaits) {
         CompletionStage<Void> stage = add(message, alwaysWaits);
         budget.enforce(message.bytes);

@@ -273,6 +273,20 @@ class CallbackChainTest {
     }
 
     @Test
+    void shouldKeepReceivedSnapshotWhenBudgetIsExceeded() throws Exception {
+        CompletionStage<Void> snapshot = chain.first().processSnapshot(envelope(0, MsgSnap, 5, 1));
+        nanos += TimeUnit.SECONDS.toNanos(1);
+
+        config.memory().charge(2 * BUDGET_BYTES);
+        receive(MsgProp, 0);
+        config.memory().release(2 * BUDGET_BYTES);
+        raftThread.runAll();
+
+        assertThat(calls).containsExactly("MsgSnap 5");
+        assertThat(snapshot).isCompleted();
+    }
+
+    @Test
     void shouldDeliverReportsButNoMessagesAfterClose() throws Exception {
         receive(MsgApp, 1);
         CompletableFuture<Void> proposal = receive(MsgProp, 2);
