@@ -235,9 +235,12 @@ final class CallbackQueue extends ForwardingCallback {
         }
     }
 
-    /** An interrupt must reach the executor, and must not fail the next call. */
+    /**
+     * An interrupt must reach the executor, and must not fail the next call. After the close, the executor may accept no
+     * further task, so this one delivers the remaining reports.
+     */
     private boolean isTurnOver(long startNanos) {
-        return Interrupts.isSet() || clock.getAsLong() - startNanos >= TURN_NANOS;
+        return Interrupts.isSet() || (clock.getAsLong() - startNanos >= TURN_NANOS && !closed);
     }
 
     private void scheduleIfReady() {

@@ -303,6 +303,23 @@ class CallbackChainTest {
     }
 
     @Test
+    void shouldDeliverLastReportsWhenExecutorIsShutDownDuringSlowCall() throws Exception {
+        raft = envelope -> {
+            chain.close(environment.node());
+            environment.reports().unreachable(PEER);
+            rejects = true;
+            nanos += TimeUnit.SECONDS.toNanos(1);
+            return RaftCallback.ACCEPTED;
+        };
+        receive(MsgApp, 1);
+
+        raftThread.runAll();
+
+        assertThat(calls).containsExactly("MsgApp 1", "unreachable 2");
+        assertThat(log.warnings()).isEmpty();
+    }
+
+    @Test
     void shouldDropMessagesAndKeepReportsWhileExecutorRejectsTasks() throws Exception {
         rejects = true;
         assertThat(receive(MsgApp, 1)).isCompleted();
