@@ -15,7 +15,8 @@ import java.util.Optional;
  * @param activeSince the time when the peer became active, or empty if it is inactive
  * @param stalledSince the time when {@link RaftCallback#process} returned a stage for this peer that is still
  *     incomplete after ten seconds, or empty if there is none. The peer stays active, but the later messages of that
- *     stream do not reach Raft. The stages of proposals, snapshots and groups do not count
+ *     stream do not reach Raft. The stages of proposals, snapshots and groups do not count. A callback executor that
+ *     completes no call for ten seconds stalls all peers
  * @param remote whether the member is a remote, which exchanges messages but was not added as a peer
  * @param lanes the status of each lane
  * @param received the number of messages from the peer that were passed to Raft

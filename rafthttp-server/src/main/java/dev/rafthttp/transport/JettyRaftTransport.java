@@ -515,8 +515,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * <p>{@link RaftTransport#close} drops the queued messages, and does not wait for a call in progress. Shut the
          * executor down afterward. If it rejects a task, the queued messages are dropped, and reports are retried.
          *
-         * @param executor usually the single thread that runs Raft. It must not run tasks on the calling thread. Each
-         *     task makes calls for about a millisecond, so the node's own tasks are not starved
+         * @param executor usually the single thread that runs Raft. It must not run tasks on the calling thread, and
+         *     must throw if it rejects one. Each task makes calls for about a millisecond, so the node's own tasks are
+         *     not starved
          */
         public Builder callbackExecutor(Executor executor) {
             callbackExecutor = requireNonNull(executor, "executor");

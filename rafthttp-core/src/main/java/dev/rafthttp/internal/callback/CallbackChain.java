@@ -8,6 +8,9 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.peer.common.LocalNode;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -65,11 +68,17 @@ public final class CallbackChain implements TransportHooks {
         return report -> standard.execute(() -> target.accept(report));
     }
 
-    /** Warns of new mistakes. Call from one timer, while the transport is running. */
+    /** Warns of new mistakes, and updates the peers' status. Call from one timer, while the transport is running. */
     public void check() {
         blocking.check();
         queue.ifPresent(CallbackQueue::check);
-        Optional.ofNullable(peers).map(PeerRegistry::all).ifPresent(stages::check);
+        List<Peer> all = Optional.ofNullable(peers).map(PeerRegistry::all).orElse(List.of());
+        Map<MemberId, Instant> stalledStages = stages.check(all);
+        Optional<Instant> stalledExecutor = queue.flatMap(CallbackQueue::stalledSince);
+        for (Peer peer : all) {
+            Optional<Instant> stalledStage = Optional.ofNullable(stalledStages.get(peer.id()));
+            peer.stats().stalledSince(stalledStage.or(() -> stalledExecutor));
+        }
     }
 
     /** Drops the messages that wait for the application's executor, and detaches the node so that none is accepted. */

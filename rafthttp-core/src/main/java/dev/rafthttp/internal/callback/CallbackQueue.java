@@ -17,6 +17,7 @@ import dev.rafthttp.internal.util.SelectorThread;
 import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -82,6 +83,7 @@ final class CallbackQueue extends ForwardingCallback {
     // Owned by the timer.
     private long checkedTurns;
     private int stalledChecks;
+    private Instant lastProgress = Instant.now();
 
     /** The waiting messages of one priority. */
     private final class Priority {
@@ -396,13 +398,21 @@ final class CallbackQueue extends ForwardingCallback {
         long ended = turns.get();
         stalledChecks = isScheduled.get() && ended == checkedTurns && !isProcessingSnapshot ? stalledChecks + 1 : 0;
         checkedTurns = ended;
+        if (stalledChecks == 0) {
+            lastProgress = Instant.now();
+        }
         if (stalledChecks == CallbackChain.STALL_CHECKS) {
             log.warn(
                     "the callback executor has not completed a call for {} s, so no message reaches Raft; a method"
                             + " must not wait for other members (return a stage instead), and the executor needs a"
-                            + " free thread",
+                            + " free thread and must not discard tasks",
                     CallbackChain.STALL_SECONDS);
         }
+    }
+
+    /** Returns since when the executor has made no progress, if that counts as a mistake. Called by the timer. */
+    Optional<Instant> stalledSince() {
+        return stalledChecks >= CallbackChain.STALL_CHECKS ? Optional.of(lastProgress) : Optional.empty();
     }
 
     /** Drops all queued and later messages. A call in progress continues, and reports are still delivered. */

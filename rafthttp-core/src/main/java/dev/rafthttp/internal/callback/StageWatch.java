@@ -11,7 +11,6 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -57,8 +56,12 @@ final class StageWatch extends ForwardingCallback {
         return accepted;
     }
 
-    /** Updates the status of the peers, and warns once for each stage that has become overdue. Called by the timer. */
-    void check(List<Peer> peers) {
+    /**
+     * Warns once for each stage that has become overdue. Called by the timer.
+     *
+     * @return the start of each peer's oldest overdue stage
+     */
+    Map<MemberId, Instant> check(List<Peer> peers) {
         pauses.removeIf(pause -> peers.stream().noneMatch(peer -> peer.id().equals(pause.peer)));
         Map<MemberId, Instant> stalled = new HashMap<>();
         for (Pause pause : pauses) {
@@ -75,6 +78,6 @@ final class StageWatch extends ForwardingCallback {
                         CallbackChain.STALL_SECONDS);
             }
         }
-        peers.forEach(peer -> peer.stats().stalledSince(Optional.ofNullable(stalled.get(peer.id()))));
+        return stalled;
     }
 }

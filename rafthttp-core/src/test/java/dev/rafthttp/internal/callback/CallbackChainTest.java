@@ -378,6 +378,11 @@ class CallbackChainTest {
         check(100);
 
         assertThat(log.warnings()).singleElement().asString().contains("executor has not completed a call");
+        assertThat(peer.status().stalledSince()).isPresent();
+
+        raftThread.runNext();
+        check(1);
+        assertThat(peer.status().stalledSince()).isEmpty();
     }
 
     @Test
