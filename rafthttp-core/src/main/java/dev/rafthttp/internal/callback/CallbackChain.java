@@ -38,7 +38,7 @@ public final class CallbackChain implements TransportHooks {
 
     public CallbackChain(
             RaftCallback callback, Optional<Executor> executor, TransportConfig config, LongSupplier clock) {
-        stages = new StageWatch(callback, clock);
+        stages = new StageWatch(LedgerCallback.wrap(callback, config.memory().ledger()), clock);
         queue = executor.map(present -> new CallbackQueue(stages, present, config, this::peer, clock));
         blocking = new BlockingWatch(queue.<RaftCallback>map(present -> present).orElse(stages), clock);
     }

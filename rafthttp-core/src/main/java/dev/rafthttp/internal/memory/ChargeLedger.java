@@ -3,6 +3,7 @@ package dev.rafthttp.internal.memory;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.util.Invariants;
 import dev.rafthttp.internal.util.Mailbox;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
@@ -12,14 +13,15 @@ import java.util.concurrent.TimeUnit;
  */
 public final class ChargeLedger {
 
-    private static final boolean IS_ENABLED = ChargeLedger.class.desiredAssertionStatus();
+    public static final boolean IS_ENABLED = ChargeLedger.class.desiredAssertionStatus();
 
     /** How long the threads that a close has interrupted may take to release their charges. */
     private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     @GuardedBy("this") private long bytes;
 
-    @GuardedBy("this") private int pendingStages;
+    /** Raft's calls in progress and incomplete stages. */
+    @GuardedBy("this") private int pending;
 
     ChargeLedger() {}
 
@@ -37,19 +39,30 @@ public final class ChargeLedger {
     /** Records a stage from Raft. Its message may remain charged until it completes, even after the close. */
     public void awaits(CompletionStage<?> stage) {
         if (IS_ENABLED) {
-            addStages(1);
-            stage.whenComplete((result, failure) -> addStages(-1));
+            addPending(1);
+            stage.whenComplete((result, failure) -> addPending(-1));
         }
     }
 
-    private synchronized void addStages(int change) {
-        pendingStages += change;
+    /** Runs a call into Raft. Its message may remain charged until it returns, and the close does not wait for that. */
+    public <T> T during(Callable<T> call) throws Exception {
+        addPending(1);
+        try {
+            return call.call();
+        } finally {
+            addPending(-1);
+        }
+    }
+
+    private synchronized void addPending(int change) {
+        pending += change;
         notifyAll();
     }
 
     /**
-     * Asserts that nothing remains charged. Call when the transport has closed. Does nothing if Raft has stages
-     * pending, or if a listener has closed the transport during a write, which cannot end before the listener returns.
+     * Asserts that nothing remains charged. Call when the transport has closed. Does nothing if Raft has calls or
+     * stages pending, or if a listener has closed the transport during a write, which cannot end before the listener
+     * returns.
      */
     public void assertSettled() {
         assert Mailbox.isInAny() || awaitSettled()
@@ -63,13 +76,13 @@ public final class ChargeLedger {
     private synchronized boolean awaitSettled() {
         long deadline = System.nanoTime() + SETTLE_NANOS;
         try {
-            while (bytes != 0 && pendingStages == 0 && deadline - System.nanoTime() > 0) {
+            while (bytes != 0 && pending == 0 && deadline - System.nanoTime() > 0) {
                 TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return true;
         }
-        return bytes == 0 || pendingStages > 0;
+        return bytes == 0 || pending > 0;
     }
 }
