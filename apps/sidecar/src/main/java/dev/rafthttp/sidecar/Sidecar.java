@@ -97,12 +97,12 @@ public final class Sidecar implements Service {
             Optional<HttpConfiguration.Customizer> guard,
             Function<Directories, SnapshotReceiver> store) {}
 
-    /** @throws CannotRunException if the snapshot directory is locked by another process, or cannot be written */
-    public Sidecar(SidecarOptions options) {
-        this(options, Instruments.of(Optional.of(options.member())));
-    }
-
-    /** @param instruments the member's own, or those that all sidecars of this process share */
+    /**
+     * Creates a sidecar without starting it.
+     *
+     * @param instruments the member's own, or those that all sidecars of this process share
+     * @throws CannotRunException if the snapshot directory is locked by another process, or cannot be written
+     */
     public Sidecar(SidecarOptions options, Instruments instruments) {
         this(options, instruments, System::nanoTime);
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
@@ -101,7 +102,7 @@ class SidecarStartTest extends SidecarPair {
 
         assertThatExceptionOfType(CannotRunException.class)
                 .isThrownBy(() -> new Sidecar(
-                        second(peerA, peerB, nodeA, file.getFileName().toString())))
+                        second(peerA, peerB, nodeA, file.getFileName().toString()), Instruments.of(Optional.empty())))
                 .withMessageStartingWith(
                         "--snapshot-dir \"" + file + "/snapshots-a\": cannot create or write to the directory")
                 .withMessageContaining(file.toString());
