@@ -129,8 +129,8 @@ public interface RaftTransport extends AutoCloseable {
      * Adds a peer with the given dialect and starts dialing it. Otherwise behaves like {@link #addPeer(MemberId,
      * List)}.
      *
-     * @param dialect determines which member dials the streams. If the two members disagree, all messages use the
-     *     pipeline
+     * @param dialect determines which member dials the streams. If the two members disagree, no stream opens, and the
+     *     log and the status name both dialects
      * @throws IllegalArgumentException if {@code urls} is empty or contains an invalid URL, if {@code id} is the local
      *     member, or if the dialect is {@link Dialect#ETCD} and checksums are {@link Checksums#ON}
      */
@@ -154,6 +154,8 @@ public interface RaftTransport extends AutoCloseable {
      * Adds a member that is not a peer yet but needs messages to catch up; etcd's {@code AddRemote}. A remote is not
      * probed, and is dialed only when there is a message for it. Does nothing if the member is already a peer or
      * remote. Adding the member as a peer keeps its streams if the URLs and the dialect are the same.
+     *
+     * <p>The remote has the builder's {@code peerDialect}. Add a member with the other dialect as a peer instead.
      *
      * @throws IllegalArgumentException under the same conditions as {@link #addPeer}
      */

@@ -25,8 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe; no method blocks.
  */
 public interface PeerControl {
-    /**
-     * Queues a message like {@link RaftTransport#send(Envelope)}, but may delay the write until {@link #flush}. */
+    /** Queues a message like {@link RaftTransport#send(Envelope)}, but may delay the write until {@link #flush}. */
     void enqueue(Envelope envelope);
 
     /**

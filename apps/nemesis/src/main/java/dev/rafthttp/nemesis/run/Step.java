@@ -297,8 +297,7 @@ public enum Step {
             run.pause(0.25);
             run.deliver(append);
             // A pre-vote for the next term may predate the acknowledgements, so it proves nothing about the log.
-            // Without
-            // the leader, the follower soon reaches a later term.
+            // Without the leader, the follower soon reaches a later term.
             long term = append.message().getTerm();
             Predicate<RoutedMessage> revealsLog = is(MsgVote).or(is(MsgPreVote).and(after(term + 1)));
             run.goal(run.awaitMessage(from(follower).and(revealsLog), ELECTION).isPresent(), "it did not campaign");

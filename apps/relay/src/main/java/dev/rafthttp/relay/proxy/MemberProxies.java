@@ -74,7 +74,6 @@ public final class MemberProxies implements AutoCloseable {
      * @param log receives the events
      * @param grace the close timeout
      * @param settings the settings for every transport
-     *
      * @param snapshots stores snapshots until they are forwarded
      */
     public MemberProxies(
