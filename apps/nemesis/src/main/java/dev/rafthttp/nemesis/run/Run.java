@@ -220,6 +220,10 @@ final class Run {
                                         + AppliedReports.PROPERTY);
             }
         }
+        if (other == null && !isDone.getAsBoolean()) {
+            // This is no failure, because a test may report only some entries.
+            amend("; no member reported a new entry as applied, so " + AppliedReports.PROPERTY + " was not checked");
+        }
     }
 
     /** Waits until there is no obstacle, and fails the run if one remains for the run's timeout. */

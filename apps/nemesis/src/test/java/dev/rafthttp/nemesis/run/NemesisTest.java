@@ -321,6 +321,17 @@ class NemesisTest {
     }
 
     @Test
+    void shouldSayThatProgressWasNotCheckedWhenAllMembersStopReporting() {
+        cluster.enableHistory();
+        cluster.applying = Set.of("a", "b", "c");
+        assertThat(run(ISOLATED_LEADER).report()).doesNotContain("was not checked");
+
+        cluster.applying = Set.of();
+
+        assertThat(run(ISOLATED_LEADER).report()).contains("state-machine-progress was not checked");
+    }
+
+    @Test
     void shouldBeInconclusiveWhenKillLeavesSessionOpen() {
         cluster.enableHistory();
         control = (action, members) -> assertThat(action).isEqualTo(NodeControl.Action.KILL);
