@@ -52,8 +52,8 @@ final class CallbackQueue extends ForwardingCallback {
     private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     /**
-     * After this many urgent messages have overtaken waiting entries, one message with entries is delivered. Otherwise a
-     * peer or group that sends urgent messages faster than the node handles them would starve all others' entries.
+     * After this many urgent messages have overtaken waiting entries, one message with entries is delivered. Otherwise
+     * a peer or group that sends urgent messages faster than the node handles them would starve all others' entries.
      */
     static final int MAX_OVERTAKES = 64;
 
@@ -238,8 +238,8 @@ final class CallbackQueue extends ForwardingCallback {
     }
 
     /**
-     * An interrupt must reach the executor, and must not fail the next call. After the close, the executor may accept no
-     * further task, so this one delivers the remaining reports.
+     * An interrupt must reach the executor, and must not fail the next call. After the close, the executor may accept
+     * no further task, so this one delivers the remaining reports.
      */
     private boolean isTurnOver(long startNanos) {
         return Interrupts.isSet() || (clock.getAsLong() - startNanos >= TURN_NANOS && !closed);
