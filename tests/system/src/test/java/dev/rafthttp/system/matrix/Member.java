@@ -3,6 +3,7 @@ package dev.rafthttp.system.matrix;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
@@ -12,6 +13,7 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.system.matrix.Combination.Codec;
 import dev.rafthttp.system.matrix.Combination.Ends;
@@ -44,6 +46,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import javax.net.ServerSocketFactory;
 import javax.net.ssl.KeyManagerFactory;
@@ -72,6 +75,9 @@ final class Member implements RaftCallback, AutoCloseable {
     final Queue<Drop> drops = new ConcurrentLinkedQueue<>();
     final Queue<Report> reports = new ConcurrentLinkedQueue<>();
     final Middlebox front;
+
+    /** The received messages that a close has dropped from the executor's queues. They count as delivered. */
+    final AtomicLong droppedByClose = new AtomicLong();
 
     /** The stage that {@link #process} returns for a MsgApp. */
     volatile CompletionStage<Void> appendResult = ACCEPTED;
@@ -204,9 +210,18 @@ final class Member implements RaftCallback, AutoCloseable {
                     .proxiedStreamAge(Duration.ofSeconds(1))
                     .executor(executor)
                     .callbackExecutor(executor)
+                    .listener(peer -> this::countIfDroppedByClose)
                     .scheduler(scheduler);
         }
         return dialsTls() ? withTls(builder) : builder;
+    }
+
+    private void countIfDroppedByClose(PeerEvent event) {
+        if (event instanceof PeerEvent.Dropped drop
+                && drop.direction() == Direction.INBOUND
+                && (drop.reason() == DropReason.CLOSED || drop.reason() == DropReason.NO_NODE)) {
+            droppedByClose.incrementAndGet();
+        }
     }
 
     private JettyRaftTransport.Builder withTls(JettyRaftTransport.Builder builder) {

@@ -367,7 +367,7 @@ final class Scenario {
                         .isEqualTo(written);
                 assertThat((long) sent.size() - receiver.processed.size())
                         .as("lost messages: %s", status)
-                        .isLessThanOrEqualTo(dropped + inDoubt);
+                        .isLessThanOrEqualTo(dropped + inDoubt + receiver.droppedByClose.get());
             }
         });
     }
