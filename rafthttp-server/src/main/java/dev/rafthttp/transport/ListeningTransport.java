@@ -115,9 +115,15 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     public void close() {
         // Shut down only once. The shutdown invokes user callbacks, which may call this method again.
         if (manager.beginClose()) {
-            callbacks.ifPresent(chain -> chain.close(runtime.environment().node()));
+            callbacks.ifPresent(chain -> chain.close(this::stopReceiving));
             runtime.runShutdown(this::shutDown);
         }
+    }
+
+    private void stopReceiving() {
+        // Suspend the uploads first, so that they resume after a restart. An upload fails if its node detaches.
+        uploads.ifPresent(Uploads::close);
+        runtime.environment().node().replace(null);
     }
 
     private void shutDown() {

@@ -112,8 +112,12 @@ class SnapshotUploadIT {
     }
 
     private JettyRaftTransport startFollower() {
+        return startFollower(member(FOLLOWER));
+    }
+
+    private JettyRaftTransport startFollower(JettyRaftTransport.Builder builder) {
         JettyRaftTransport started =
-                member(FOLLOWER).listen("127.0.0.1", 0).snapshotReceiver(store).build(followerRaft);
+                builder.listen("127.0.0.1", 0).snapshotReceiver(store).build(followerRaft);
         started.addPeer(LEADER, List.of(NOWHERE));
         started.start();
         proxy.target = started.urls().get(0);
@@ -235,6 +239,40 @@ class SnapshotUploadIT {
 
         assertArrived(outcome, FINISH);
         assertResumed();
+    }
+
+    @Test
+    void shouldResumeWhenPartArrivesWhileReceiverWithExecutorCloses() throws IOException {
+        CompletableFuture<Void> closing = new CompletableFuture<>();
+        leader.close();
+        follower.close();
+        // The executor never runs, so the close begins by dropping a queued message.
+        follower = startFollower(member(FOLLOWER).callbackExecutor(task -> {}).listener(peer -> event -> {
+            if (event instanceof PeerEvent.Dropped) {
+                closing.complete(null);
+            }
+        }));
+        leader = startLeader();
+        leader.send(TestMember.message(MessageType.MsgHeartbeat, 1, 2, 0));
+        await().until(() -> follower.status().peers().get(0).received() == 1);
+        proxy.filter = (headers, body) -> {
+            if (offsetOf(headers) >= HELD_FROM) {
+                offsets.add(offsetOf(headers));
+                released.join();
+            }
+        };
+        CompletableFuture<Void> outcome = send().toCompletableFuture();
+        await().until(() -> !offsets.isEmpty());
+        CompletableFuture<Void> rejected = closing.thenRun(() -> {
+            released.complete(null);
+            await().until(() -> outcome.isDone() || retries.contains("OUTBOUND BUSY"));
+        });
+
+        follower.close();
+        follower = startFollower();
+
+        assertThat(rejected).succeedsWithin(TIMEOUT);
+        assertArrived(outcome, FINISH);
     }
 
     @ParameterizedTest

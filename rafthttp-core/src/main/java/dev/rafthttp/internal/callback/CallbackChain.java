@@ -6,7 +6,6 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerRegistry;
-import dev.rafthttp.internal.peer.common.LocalNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -81,10 +80,14 @@ public final class CallbackChain implements TransportHooks {
         }
     }
 
-    /** Drops the messages that wait for the application's executor, and detaches the node so that none is accepted. */
-    public void close(LocalNode node) {
+    /**
+     * Drops the messages that wait for the application's executor, if it has one.
+     *
+     * @param stopReceiving runs first in that case, so that no further message is acknowledged and then dropped
+     */
+    public void close(Runnable stopReceiving) {
         queue.ifPresent(present -> {
-            node.replace(null);
+            stopReceiving.run();
             present.close();
         });
     }

@@ -52,7 +52,7 @@ public final class Uploads {
     /** The uploads by ID. A concurrent map, because {@link #knows} reads it from other threads. */
     private final Map<String, InboundUpload> byId = new ConcurrentHashMap<>();
 
-    private boolean closed;
+    private volatile boolean closed;
 
     /** Creates an instance that is inactive until {@link #start}. */
     public Uploads(PeerEnvironment environment, StagingDirectory directory) {
@@ -248,10 +248,10 @@ public final class Uploads {
         }
     }
 
-    /** Suspends all uploads without blocking. Their files are kept for resuming after a restart. */
+    /** Suspends all uploads without blocking. Their files are kept for resuming after a restart. Idempotent. */
     public void close() {
+        closed = true;
         owner.execute(() -> {
-            closed = true;
             timers.forEach(Cancellable::cancel);
             uploads.forEach(InboundUpload::suspend);
         });

@@ -291,7 +291,7 @@ class CallbackChainTest {
         receive(MsgApp, 1);
         CompletableFuture<Void> proposal = receive(MsgProp, 2);
 
-        chain.close(environment.node());
+        chain.close(() -> environment.node().replace(null));
         environment.reports().unreachable(PEER);
         raftThread.runAll();
 
@@ -305,7 +305,7 @@ class CallbackChainTest {
     @Test
     void shouldDeliverLastReportsWhenExecutorIsShutDownDuringSlowCall() throws Exception {
         raft = envelope -> {
-            chain.close(environment.node());
+            chain.close(() -> environment.node().replace(null));
             environment.reports().unreachable(PEER);
             rejects = true;
             nanos += TimeUnit.SECONDS.toNanos(1);
