@@ -105,6 +105,8 @@ class ConnectionReuseIT {
                             System.gc();
                             return old.get() == null;
                         });
+            } finally {
+                files.close();
             }
         }
     }
