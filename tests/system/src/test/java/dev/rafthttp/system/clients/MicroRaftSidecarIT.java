@@ -267,8 +267,8 @@ class MicroRaftSidecarIT extends SidecarFixture {
                 defaults.snapshotQuota(),
                 Duration.ofMinutes(1));
         Instruments instruments = Instruments.of(Optional.of(options.member()));
-        Extension checked = new FaultTesting(instruments, false, true, any -> {}).extension();
-        sidecars.put(id, start(options, instruments.with(checked)));
+        Extension testing = new FaultTesting(instruments, true, true, any -> {}).extension();
+        sidecars.put(id, start(options, instruments.with(testing)));
         addresses.put(id, address);
         return address;
     }
