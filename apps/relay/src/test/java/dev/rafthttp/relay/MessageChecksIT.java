@@ -52,7 +52,10 @@ class MessageChecksIT {
     /** Passes each message on later, from another thread. */
     private CompletionStage<Void> delay(Interceptor.Chain chain) {
         tapped.add(chain.message().message().getContext().toStringUtf8());
-        delayed.execute(chain.defer()::get);
+        var deferred = chain.defer();
+        delayed.execute(() -> {
+            var unused = deferred.get();
+        });
         return RaftCallback.ACCEPTED;
     }
 
