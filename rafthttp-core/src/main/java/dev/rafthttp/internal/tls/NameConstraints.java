@@ -22,6 +22,7 @@ final class NameConstraints {
     private static final String ALTERNATIVE_NAMES = "2.5.29.17";
     private static final int PERMITTED_SUBTREES = 0xa0;
     private static final int IP_ADDRESS = 0x87;
+    private static final String REMEDY = "trust the certificate's issuer instead of its root";
 
     private final X509CertSelector allNames = new X509CertSelector();
     private final X509CertSelector otherNames = new X509CertSelector();
@@ -63,20 +64,29 @@ final class NameConstraints {
     static void checkIntermediates(List<X509Certificate> path) throws CertificateException {
         X509Certificate leaf = path.get(0);
         for (int i = 1; i < path.size() - 1; i++) {
-            Optional<NameConstraints> constraints = of(path.get(i)).filter(NameConstraints::hasRanges);
-            if (constraints.isPresent()
-                    && (crashesJdk(path) || constraints.get().isMisjudged(leaf))) {
+            X509Certificate ca = path.get(i);
+            Optional<NameConstraints> constraints = of(ca);
+            if (constraints.isEmpty()) {
+                continue;
+            }
+            boolean mixesFamilies = mixesFamilies(path, ca);
+            if (constraints.get().hasRanges()
+                    && (mixesFamilies || constraints.get().isMisjudged(leaf))) {
                 throw new CertificateException("Java " + Runtime.version().feature()
                         + " cannot apply the IP address name constraints of intermediate CA "
-                        + CertificateNames.describe(path.get(i))
-                        + " to the other address family; use Java 25,"
-                        + " or trust the certificate's issuer instead of its root");
+                        + CertificateNames.describe(ca)
+                        + " to the other address family; use Java 25, or " + REMEDY);
             }
         }
     }
 
-    /** The JDK also compares the ranges of two CAs with each other, so only a validation reveals every case. */
-    private static boolean crashesJdk(List<X509Certificate> path) {
+    /**
+     * Returns whether the JDK's validator fails on the other address family. It also compares the constraints of two
+     * CAs with each other, so only a validation reveals every case.
+     *
+     * @throws CertificateException if it fails otherwise, as Java 17 and 25 both do when two CAs permit disjoint names
+     */
+    private static boolean mixesFamilies(List<X509Certificate> path, X509Certificate ca) throws CertificateException {
         try {
             PeerTrust.validateBelowAnchor(path);
             return false;
@@ -84,6 +94,11 @@ final class NameConstraints {
             return false;
         } catch (IndexOutOfBoundsException otherFamily) {
             return true;
+        } catch (RuntimeException e) {
+            throw new CertificateException(
+                    "the JDK cannot combine the name constraints of intermediate CA " + CertificateNames.describe(ca)
+                            + " and its issuers; make their permitted names overlap, or " + REMEDY,
+                    e);
         }
     }
 

@@ -219,7 +219,22 @@ class PeerTrustTest {
         };
 
         assertThat(trusting(ca.certificate()).rejection(chain, false, false).stream())
-                .allMatch(reason -> reason.contains("use Java 25"));
+                .allMatch(reason -> reason.contains("trust the certificate's issuer"));
+        assertThat(trusting(chain[1]).rejection(chain, false, false)).isEmpty();
+    }
+
+    @Test
+    void shouldNameConstraintsWhenIntermediatesPermitDisjointRanges() {
+        TestCa upper = ca.intermediate("upper");
+        TestCa lower = upper.intermediate("lower");
+        X509Certificate[] chain = {
+            leaf(lower, "10.1.2.3")[0],
+            upper.constrainAddresses(lower, "10.0.0.0/8", "12.0.0.0/8"),
+            ca.constrainAddresses(upper, "11.0.0.0/8", "12.0.0.0/8")
+        };
+
+        assertThat(trusting(ca.certificate()).rejection(chain, false, false).orElse("accepted"))
+                .contains("name constraints");
     }
 
     private static PeerTrust trusting(X509Certificate... cas) {
