@@ -320,20 +320,22 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Enables TLS for listening, and presents the certificate when dialing {@code https} URLs. The files are
-         * reloaded when they change. By default, the transport listens without TLS and verifies {@code https} peers
-         * against the JVM's trust store.
+         * Enables TLS for listening, and presents the certificate when dialing {@code https} URLs. With a trusted CA
+         * file, {@linkplain PeerTls#clientCertAuth clients must present a certificate}. The files are reloaded when
+         * they change. By default, the transport listens without TLS and verifies {@code https} peers against the JVM's
+         * trust store.
          *
          * @throws IllegalArgumentException if a file is unreadable or invalid
          */
         public Builder tls(PeerTls files) {
             check(
-                    files.hasCertificate(),
+                    files.certificate().isPresent(),
                     "cannot listen with TLS without a certificate; configure one,"
                             + " or use dialTls() for outbound TLS only");
             check(
                     files.clientCertAuth() || !restrictsCertificates(files),
-                    "a CRL or member binding requires client certificate authentication; use PeerTls.mutual");
+                    "a CRL or member binding requires client certificate authentication; set a trusted CA file,"
+                            + " and do not allow unauthenticated clients");
             tlsFiles = readable(files);
             listensWithTls = true;
             return this;
@@ -357,12 +359,16 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * Enables TLS only for dialing {@code https} URLs, as an alternative to {@link #tls}. The transport listens
          * without TLS, for example behind a TLS-terminating proxy.
          *
-         * @param files settings without {@link PeerTls#clientCertAuth}, such as {@link PeerTls#trustOnly}. The files
+         * @param files settings without {@link PeerTls#clientCertAuth}, such as {@link PeerTls#trustOnly}. With a
+         *     certificate and a trusted CA file, call {@link PeerTls.Builder#allowUnauthenticatedClients}. The files
          *     are reloaded when they change
          * @throws IllegalArgumentException if a file is unreadable or invalid
          */
         public Builder dialTls(PeerTls files) {
-            check(!files.clientCertAuth(), "cannot require client certificates with dialTls(); use tls() instead");
+            check(
+                    !files.clientCertAuth(),
+                    "cannot require client certificates with dialTls(), whose listener has no TLS; use tls(),"
+                            + " or call PeerTls.Builder.allowUnauthenticatedClients()");
             tlsFiles = readable(files);
             onlyDialsWithTls = true;
             return this;

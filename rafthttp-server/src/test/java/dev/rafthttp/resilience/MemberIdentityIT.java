@@ -166,7 +166,9 @@ class MemberIdentityIT {
         Files.writeString(own.resolve("svid_key.pem"), issued.keyPem());
         Files.writeString(own.resolve("bundle.pem"), ca.pem());
         return PeerTls.mutual(own.resolve("svid.pem"), own.resolve("svid_key.pem"), own.resolve("bundle.pem"))
-                .withBinding(MemberBinding.byName("spiffe://example.org/member/{id}"));
+                .toBuilder()
+                .binding(MemberBinding.byName("spiffe://example.org/member/{id}"))
+                .build();
     }
 
     @ParameterizedTest

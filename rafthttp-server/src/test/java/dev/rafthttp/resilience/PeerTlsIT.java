@@ -1,5 +1,7 @@
 package dev.rafthttp.resilience;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -24,9 +26,7 @@ import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.AllowedPeers;
-import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.TlsVersion;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.nio.file.Files;
@@ -36,7 +36,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -175,7 +174,7 @@ class PeerTlsIT {
         PeerTls untrusted = other.mutual(directory, "unauthenticated client", "127.0.0.1");
         // Member 3 trusts the others, but they do not trust its CA.
         TestMember three =
-                member(3, PeerTls.mutual(untrusted.certFile(), untrusted.keyFile(), directory.resolve("one-ca.pem")));
+                member(3, PeerTls.mutual(certFile(untrusted), keyFile(untrusted), directory.resolve("one-ca.pem")));
         one.transport().addPeer(three.id(), List.of(three.url()));
         three.transport().addPeer(one.id(), List.of(one.url()));
 
@@ -220,22 +219,11 @@ class PeerTlsIT {
     @Test
     void shouldNotRequireClientCertificateWhenDisabled() {
         PeerTls files = ca.mutual(directory, "one", "127.0.0.1");
-        TestMember one = member(
-                1,
-                new PeerTls(
-                        files.certFile(),
-                        files.keyFile(),
-                        Optional.empty(),
-                        files.trustedCaFile(),
-                        false,
-                        AllowedPeers.ANY,
-                        Optional.empty(),
-                        MemberBinding.BY_HOST,
-                        TlsVersion.TLS_1_2,
-                        PeerTls.DEFAULT_RENEWAL));
+        TestMember one =
+                member(1, files.toBuilder().allowUnauthenticatedClients().build());
         PeerTls untrusted = new TestCa("other").mutual(directory, "unauthenticated client", "127.0.0.1");
         TestMember two =
-                member(2, PeerTls.mutual(untrusted.certFile(), untrusted.keyFile(), directory.resolve("one-ca.pem")));
+                member(2, PeerTls.mutual(certFile(untrusted), keyFile(untrusted), directory.resolve("one-ca.pem")));
         one.transport().addPeer(two.id(), List.of(two.url()));
         two.transport().addPeer(one.id(), List.of(one.url()));
 
@@ -245,7 +233,10 @@ class PeerTlsIT {
     @Test
     void shouldRejectDisallowedPeerAndKeepAllowedPeer() {
         TestMember one = member(
-                1, ca.mutual(directory, "one", "127.0.0.1").withAllowedPeers(AllowedPeers.ofCommonNames("one", "two")));
+                1,
+                ca.mutual(directory, "one", "127.0.0.1").toBuilder()
+                        .allowedPeers(AllowedPeers.ofCommonNames("one", "two"))
+                        .build());
         TestMember two = member(2, ca.mutual(directory, "two", "127.0.0.1"));
         TestMember three = member(3, ca.mutual(directory, "three", "127.0.0.1", "three.example.org"));
         one.transport().addPeer(two.id(), List.of(two.url()));
@@ -282,7 +273,9 @@ class PeerTlsIT {
         Path list = directory.resolve("revoked.pem");
         PeerTls revoked = ca.mutual(directory, "three", "127.0.0.1");
         Files.writeString(list, TestCa.pem(ca.revoke(TlsMaterial.load(revoked).certificate())));
-        TestMember one = member(1, ca.mutual(directory, "one", "127.0.0.1").withCrl(list));
+        TestMember one = member(
+                1,
+                ca.mutual(directory, "one", "127.0.0.1").toBuilder().crl(list).build());
         TestMember two = member(2, ca.mutual(directory, "two", "127.0.0.1"));
         TestMember three = member(3, revoked);
         one.transport().addPeer(two.id(), List.of(two.url()));

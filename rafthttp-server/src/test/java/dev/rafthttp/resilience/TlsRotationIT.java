@@ -75,7 +75,7 @@ class TlsRotationIT {
         TestMember member = new TestMember(
                 id,
                 load::received,
-                config -> config.tls(files.files().withRenewal(RENEWAL))
+                config -> config.tls(files.files().toBuilder().renewal(RENEWAL).build())
                         .peerDialect(dialect)
                         // Raise the limits, because idle connections with old certificates linger for several seconds.
                         .accessLimits(new AccessLimits(4096, 2000, Duration.ofSeconds(30), 0))
@@ -111,7 +111,9 @@ class TlsRotationIT {
         Path list = directory.resolve("revoked.pem");
         Files.writeString(list, TestCa.pem(ca.revoke()));
         PeerTls stolen = ca.mutual(directory, "three", "127.0.0.1");
-        TestMember one = member(1, ca.mutual(directory, "one", "127.0.0.1").withCrl(list));
+        TestMember one = member(
+                1,
+                ca.mutual(directory, "one", "127.0.0.1").toBuilder().crl(list).build());
         TestMember two = member(2, ca.mutual(directory, "two", "127.0.0.1"));
         TestMember three = member(3, stolen);
         connect(one, two);

@@ -78,7 +78,10 @@ class UnchangedConfigurationIT {
         TestMember member = new TestMember(
                 id,
                 (lane, message) -> {},
-                config -> (hasTls ? config.tls(own.files().withRenewal(RENEWAL)) : config)
+                config -> (hasTls
+                                ? config.tls(
+                                        own.files().toBuilder().renewal(RENEWAL).build())
+                                : config)
                         .peerDialect(dialect)
                         .snapshotReceiver(store)
                         .listener(new InterruptionRecorder())

@@ -169,7 +169,8 @@ class BuilderTest {
         Path absent = directory.resolve("absent.pem");
         Path empty = Files.createFile(directory.resolve("key.pem"));
 
-        assertThatThrownBy(() -> build(builder -> builder.tls(PeerTls.of(absent, empty))))
+        assertThatThrownBy(() -> build(builder ->
+                        builder.tls(PeerTls.builder().certificate(absent, empty).build())))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("certificate file " + absent + " does not exist; expected a PEM file")
                 .hasMessageContaining("key file " + empty + " is not in PEM format: ");

@@ -1,5 +1,7 @@
 package dev.rafthttp.transport;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.awaitility.Awaitility.await;
@@ -79,17 +81,7 @@ class DialingIT {
             case "ca" -> builder.dialTls(PeerTls.trustOnly(trusted));
             case "context" -> builder.dialTls(context);
             case "certificate" ->
-                builder.dialTls(new PeerTls(
-                        own.certFile(),
-                        own.keyFile(),
-                        own.clientCertificate(),
-                        own.trustedCaFile(),
-                        false,
-                        own.allowed(),
-                        own.crlFile(),
-                        own.binding(),
-                        own.minVersion(),
-                        own.renewal()));
+                builder.dialTls(own.toBuilder().allowUnauthenticatedClients().build());
             default -> builder;
         };
     }
@@ -131,7 +123,12 @@ class DialingIT {
         JettyRaftTransport a = start(A, tls(kind));
         JettyRaftTransport b = start(
                 B,
-                builder -> builder.tls(kind.equals("certificate") ? ofB : PeerTls.of(ofB.certFile(), ofB.keyFile())));
+                builder -> builder.tls(
+                        kind.equals("certificate")
+                                ? ofB
+                                : PeerTls.builder()
+                                        .certificate(certFile(ofB), keyFile(ofB))
+                                        .build()));
         b.addPeer(A, a.urls());
         a.addPeer(B, b.urls());
 
@@ -144,9 +141,16 @@ class DialingIT {
     void shouldAcceptPeerAfterCaIsAddedToTrustFile() throws IOException {
         Path trusted = Files.writeString(directory.resolve("trusted.pem"), new TestCa("other").pem());
         PeerTls ofB = ca.mutual(directory, "b", "127.0.0.1");
-        JettyRaftTransport a =
-                start(A, builder -> builder.dialTls(PeerTls.trustOnly(trusted).withRenewal(Duration.ofMillis(400))));
-        JettyRaftTransport b = start(B, builder -> builder.tls(PeerTls.of(ofB.certFile(), ofB.keyFile())));
+        JettyRaftTransport a = start(
+                A,
+                builder -> builder.dialTls(PeerTls.trustOnly(trusted).toBuilder()
+                        .renewal(Duration.ofMillis(400))
+                        .build()));
+        JettyRaftTransport b = start(
+                B,
+                builder -> builder.tls(PeerTls.builder()
+                        .certificate(certFile(ofB), keyFile(ofB))
+                        .build()));
         b.addPeer(A, a.urls());
         a.addPeer(B, b.urls());
         await().untilAsserted(() -> assertThat(a.status()
@@ -174,7 +178,11 @@ class DialingIT {
                 start(A, builder -> builder.forwardProxy(proxy.url()).dialTls(trusting));
         JettyRaftTransport b = start(
                 B,
-                builder -> scheme.equals("https") ? builder.tls(PeerTls.of(ofB.certFile(), ofB.keyFile())) : builder);
+                builder -> scheme.equals("https")
+                        ? builder.tls(PeerTls.builder()
+                                .certificate(certFile(ofB), keyFile(ofB))
+                                .build())
+                        : builder);
         String target = "b.invalid:" + b.urls().get(0).getPort();
         b.addPeer(A, a.urls(), dialect);
         a.addPeer(B, List.of(URI.create(scheme + "://" + target)), dialect);
@@ -196,7 +204,11 @@ class DialingIT {
         PeerTls ofB = ca.mutual(directory, "b", "127.0.0.1");
         UnaryOperator<JettyRaftTransport.Builder> tls = tls(kind);
         JettyRaftTransport a = start(A, builder -> tls.apply(builder).forwardProxy(proxy.url()));
-        JettyRaftTransport b = start(B, builder -> builder.tls(PeerTls.of(ofB.certFile(), ofB.keyFile())));
+        JettyRaftTransport b = start(
+                B,
+                builder -> builder.tls(PeerTls.builder()
+                        .certificate(certFile(ofB), keyFile(ofB))
+                        .build()));
         a.addPeer(B, List.of(URI.create("https://b.invalid:" + b.urls().get(0).getPort())));
 
         await().untilAsserted(() -> assertThat(a.status()

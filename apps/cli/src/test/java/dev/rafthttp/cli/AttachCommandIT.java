@@ -1,5 +1,7 @@
 package dev.rafthttp.cli;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -103,7 +105,7 @@ class AttachCommandIT {
                 new Running(),
                 new SidecarCommand(stop),
                 common + "/a --member-id=a --max-message-bytes=2MiB --listen-node=" + https + " --node-cert-file="
-                        + tls.certFile() + " --node-key-file=" + tls.keyFile());
+                        + certFile(tls) + " --node-key-file=" + keyFile(tls));
         start(new Running(), new SidecarCommand(stopSecondSidecar), common + "/b --member-id=b --listen-node=" + unix);
         awaitStatus(first, "member a");
         awaitStatus(second, "member b");

@@ -1,5 +1,6 @@
 package dev.rafthttp.cli;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.fixture.TestCa;
@@ -51,7 +52,7 @@ class FifoIT {
                 "--peer-key-file=$FIFO --peer-cert-file=$CERT"
             })
     void shouldRejectFifoWithoutBlocking(String options) throws Exception {
-        Path cert = new TestCa("ca").mutual(directory, "a", "127.0.0.1").certFile();
+        Path cert = certFile(new TestCa("ca").mutual(directory, "a", "127.0.0.1"));
         String expanded = options.replace("$FIFO", fifo("fifo").toString()).replace("$CERT", cert.toString());
 
         assertThat(run("sidecar --name=a --initial-cluster=a=$FREE,b=https://127.0.0.1:2 " + expanded))

@@ -41,7 +41,10 @@ class ConnectionReuseIT {
 
     @BeforeEach
     void start(@TempDir Path directory) throws IOException {
-        tls = new TestCa("ca").mutual(directory, "peer", "127.0.0.1").withRenewal(Duration.ofSeconds(1));
+        tls = new TestCa("ca")
+                .mutual(directory, "peer", "127.0.0.1").toBuilder()
+                        .renewal(Duration.ofSeconds(1))
+                        .build();
         member = new TlsOrigin(tls);
     }
 

@@ -91,7 +91,9 @@ class ForwardingAccessIT {
                         Relays.CLUSTER,
                         local,
                         local.map(any -> uplink),
-                        Optional.of(ca.mutual(directory, "relay", "127.0.0.1").withBinding(binding)),
+                        Optional.of(ca.mutual(directory, "relay", "127.0.0.1").toBuilder()
+                                .binding(binding)
+                                .build()),
                         PeerPaths.ETCD.with("PUT:/custom")),
                 settings,
                 Relays.member(A, frontendOfA, a.url()),

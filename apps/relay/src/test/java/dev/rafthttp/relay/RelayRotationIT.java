@@ -182,7 +182,7 @@ class RelayRotationIT {
         RotatingFiles processFiles = new RotatingFiles(directory, process, old);
         processFiles.trust(old, next);
         files.add(processFiles);
-        return processFiles.files().withRenewal(renewal);
+        return processFiles.files().toBuilder().renewal(renewal).build();
     }
 
     private JettyRaftTransport member(MemberId id, MemberId other, URI peerFrontend, RecordingCallback inbox)

@@ -1,5 +1,7 @@
 package dev.rafthttp.relay;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -77,7 +79,9 @@ class RelayTlsIT {
                         Relays.CLUSTER,
                         Optional.empty(),
                         Optional.empty(),
-                        Optional.of(ca.mutual(directory, "relay", "127.0.0.1").withBinding(binding))),
+                        Optional.of(ca.mutual(directory, "relay", "127.0.0.1").toBuilder()
+                                .binding(binding)
+                                .build())),
                 List.of(
                         Relays.member(Relays.A, frontendOfA, a.urls().get(0)),
                         Relays.member(Relays.B, frontendOfB, b.urls().get(0))),
@@ -147,7 +151,7 @@ class RelayTlsIT {
     @Test
     void shouldRejectUntrustedClientCertificate() {
         PeerTls untrusted = new TestCa("other").mutual(directory, "untrusted", "127.0.0.1");
-        PeerTls trusting = PeerTls.mutual(untrusted.certFile(), untrusted.keyFile(), directory.resolve("relay-ca.pem"));
+        PeerTls trusting = PeerTls.mutual(certFile(untrusted), keyFile(untrusted), directory.resolve("relay-ca.pem"));
 
         assertThatThrownBy(() -> get(frontendOfB.resolve("/version"), trusting)).isInstanceOf(IOException.class);
 
@@ -183,7 +187,9 @@ class RelayTlsIT {
     @Test
     void shouldRejectUploadWhenCertificateDoesNotMatchSender() throws Exception {
         URI uplink = secureUrl();
-        PeerTls tls = ca.mutual(directory, "beside", "127.0.0.1").withBinding(MemberBinding.BY_HOST);
+        PeerTls tls = ca.mutual(directory, "beside", "127.0.0.1").toBuilder()
+                .binding(MemberBinding.BY_HOST)
+                .build();
         RelayOptions besideB = Relays.options(
                 new Topology(Relays.CLUSTER, Optional.of(Relays.B), Optional.of(uplink), Optional.of(tls)),
                 Relays.SETTINGS,

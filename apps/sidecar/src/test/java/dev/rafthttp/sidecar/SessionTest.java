@@ -1,5 +1,7 @@
 package dev.rafthttp.sidecar;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -77,7 +79,9 @@ class SessionTest extends SidecarPair {
         Optional<SSLContext> context = Optional.empty();
         if (scheme.equals("https")) {
             PeerTls files = new TestCa("ca").mutual(directory, "a", "127.0.0.1");
-            tls = Optional.of(PeerTls.of(files.certFile(), files.keyFile()));
+            tls = Optional.of(PeerTls.builder()
+                    .certificate(certFile(files), keyFile(files))
+                    .build());
             context = Optional.of(TlsMaterial.load(files).newContext());
         }
         TokenFile token = TokenFile.read(Files.writeString(directory.resolve("token"), "secret"));

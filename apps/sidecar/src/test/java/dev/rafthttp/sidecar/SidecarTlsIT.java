@@ -1,5 +1,7 @@
 package dev.rafthttp.sidecar;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -99,7 +101,7 @@ class SidecarTlsIT extends SidecarPair {
                 PeerTls.trustOnly(ofB.trustedCaFile().orElseThrow())));
         b(Sidecars.withTls(
                 Sidecars.options(Sidecars.B, secureB, Sidecars.A, peerA, nodeB, directory, Optional.empty()),
-                PeerTls.of(ofB.certFile(), ofB.keyFile())));
+                PeerTls.builder().certificate(certFile(ofB), keyFile(ofB)).build()));
 
         awaitStreams(nodeA);
         awaitStreams(nodeB);
@@ -126,8 +128,8 @@ class SidecarTlsIT extends SidecarPair {
         // client's certificate.
         PeerTls untrusted = new TestCa("other").mutual(directory, "untrusted", "127.0.0.1");
         SSLContext context = TlsMaterial.load(PeerTls.mutual(
-                        untrusted.certFile(),
-                        untrusted.keyFile(),
+                        certFile(untrusted),
+                        keyFile(untrusted),
                         filesA.trustedCaFile().orElseThrow()))
                 .newContext();
         HttpRequest request =
@@ -182,8 +184,8 @@ class SidecarTlsIT extends SidecarPair {
         var warningsAtStart = List.copyOf(outages.warnings());
         String subject = "CN=renewed";
         TestCa.Issued renewed = ca.issue("renewed", "127.0.0.1");
-        Files.writeString(filesA.certFile(), renewed.certificatePem());
-        Files.writeString(filesA.keyFile(), renewed.keyPem());
+        Files.writeString(certFile(filesA), renewed.certificatePem());
+        Files.writeString(keyFile(filesA), renewed.keyPem());
         await().atMost(AWAIT_TIMEOUT)
                 .until(() ->
                         certificateOfA().getSubjectX500Principal().getName().equals(subject));
@@ -207,14 +209,14 @@ class SidecarTlsIT extends SidecarPair {
         assertThat(get(nodeA.resolve("/v1/status")).body()).doesNotContain("certificate_");
         TestCa.Issued expired = ca.issueExpired("a", "192.0.2.9");
 
-        expired.write(filesA.certFile(), filesA.keyFile());
+        expired.write(certFile(filesA), keyFile(filesA));
 
         await().atMost(AWAIT_TIMEOUT)
                 .untilAsserted(() -> assertThat(get(nodeA.resolve("/v1/status")).body())
-                        .contains("certificate_expired", filesA.certFile() + " expired at")
+                        .contains("certificate_expired", certFile(filesA) + " expired at")
                         .contains("is not valid for the advertised host 127.0.0.1", "does not identify member a"));
         assertThat(get(nodeA.resolve("/metrics")).body())
-                .contains("rafthttp_certificate_expiry_timestamp_seconds{file=\"" + filesA.certFile() + "\"} "
+                .contains("rafthttp_certificate_expiry_timestamp_seconds{file=\"" + certFile(filesA) + "\"} "
                         + (double)
                                 expired.certificate().getNotAfter().toInstant().getEpochSecond());
     }

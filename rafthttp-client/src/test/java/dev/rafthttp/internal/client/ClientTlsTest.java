@@ -1,5 +1,7 @@
 package dev.rafthttp.internal.client;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -159,8 +161,8 @@ class ClientTlsTest {
         for (String name : List.of("first", "second")) {
             PeerTls tls = ca.mutual(directory, name, "127.0.0.1");
             Issued issued = ca.issueValid(name, "127.0.0.1", from, from.plusSeconds(3600));
-            Files.writeString(tls.certFile(), issued.certificatePem());
-            Files.writeString(tls.keyFile(), issued.keyPem());
+            Files.writeString(certFile(tls), issued.certificatePem());
+            Files.writeString(keyFile(tls), issued.keyPem());
             servers.add(new HttpsConfigurator(TlsMaterial.load(tls).newContext()));
         }
         List<@Nullable Object> reported = new ArrayList<>();
@@ -279,10 +281,12 @@ class ClientTlsTest {
     void shouldFailHandshakeWhenSpiffeIdDiffers(boolean hasSession) throws Exception {
         PeerTls otherFiles = ca.mutual(directory, "other", "127.0.0.1");
         Issued workload = ca.issueForUri("spiffe://cluster/c3");
-        Files.writeString(otherFiles.certFile(), workload.certificatePem());
-        Files.writeString(otherFiles.keyFile(), workload.keyPem());
+        Files.writeString(certFile(otherFiles), workload.certificatePem());
+        Files.writeString(keyFile(otherFiles), workload.keyPem());
         clients.stop();
-        PeerTls bound = files.withBinding(MemberBinding.byName("spiffe://cluster/{id}"));
+        PeerTls bound = files.toBuilder()
+                .binding(MemberBinding.byName("spiffe://cluster/{id}"))
+                .build();
         runtime.close();
         startClients(bound);
 

@@ -56,7 +56,10 @@ final class CertificateHealth {
     }
 
     private void inspect(Credential own, boolean isServer, CertificateCheck names) {
-        for (X509Certificate each : trust.issuers().pathOrPrefix(own.chain())) {
+        List<X509Certificate> path = trust.paths(own.chain(), isServer).stream()
+                .findFirst()
+                .orElseGet(() -> trust.issuers().pathOrPrefix(own.chain()));
+        for (X509Certificate each : path) {
             Path file = own.chain().contains(each)
                     ? own.file()
                     : tls.trustedCaFile().orElse(own.file());
@@ -80,20 +83,22 @@ final class CertificateHealth {
         }
         Link leaf = new Link(own.file(), own.file(), own.certificate());
         try {
-            Issuers issuers = trust.issuers();
-            NameConstraints.checkIntermediates(issuers.extendToRoot(issuers.pathOrPrefix(own.chain())));
+            // An extended key usage has been reported above, with its remedy.
+            if (path.stream().allMatch(each -> Certificates.allowsAuthentication(each, isServer))) {
+                trust.checkIssuers(path, isServer);
+            }
         } catch (CertificateException e) {
             defects.add(leaf.problem(Kind.CERTIFICATE_UNUSABLE, "cannot be validated: " + e.getMessage()));
         }
         names.rejection(own.certificate())
                 .ifPresent(reason -> defects.add(leaf.problem(Kind.CERTIFICATE_UNTRUSTED, reason)));
-        if (tls.clientCertAuth() && trust.issuers().path(own.chain()).isEmpty()) {
+        if (tls.clientCertAuth() && !trust.issuers().isTrusted(path)) {
             defects.add(leaf.problem(
                     Kind.CERTIFICATE_UNTRUSTED,
                     "was not issued by a CA in " + tls.trustedCaFile().orElseThrow()
                             + "; append its intermediate CAs to it, or add its CA to every member's trusted CA file"));
         }
-        if (tls.allowed().rejectionReason(own.certificate()).isPresent()) {
+        if (tls.allowedPeers().rejectionReason(own.certificate()).isPresent()) {
             defects.add(leaf.problem(
                     Kind.CERTIFICATE_UNTRUSTED,
                     "has none of the allowed peer names; reissue it, or allow its name on every member"));

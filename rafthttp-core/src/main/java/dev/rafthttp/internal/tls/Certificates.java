@@ -27,11 +27,17 @@ final class Certificates {
         try {
             List<String> usages = certificate.getExtendedKeyUsage();
             return usages == null
+                    || usages.isEmpty()
                     || usages.contains(isServer ? SERVER_AUTH : CLIENT_AUTH)
                     || usages.contains(ANY_USAGE);
         } catch (CertificateParsingException malformedUsageAllowsNothing) {
             return false;
         }
+    }
+
+    /** Returns the name of the extended key usage that {@link #allowsAuthentication} looks for. */
+    static String usageName(boolean isServer) {
+        return isServer ? "serverAuth" : "clientAuth";
     }
 
     /** Returns an error message for a certificate that has expired or is not yet valid. */

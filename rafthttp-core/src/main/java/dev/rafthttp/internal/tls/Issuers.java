@@ -7,13 +7,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Queue;
-import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
@@ -27,6 +26,12 @@ import javax.security.auth.x500.X500Principal;
  */
 final class Issuers {
     static final Issuers NONE = new Issuers(List.of());
+
+    /**
+     * How many paths may pass through one CA. One is too few, because the CAs above it may forbid that path but not
+     * another. Without a limit, CAs that sign each other would make the search exponential.
+     */
+    private static final int MAX_PATHS_PER_CA = 4;
 
     private final Map<X500Principal, List<X509Certificate>> bySubject;
 
@@ -77,39 +82,55 @@ final class Issuers {
         return all;
     }
 
-    /** Returns the path from the leaf to a trusted CA that stays valid for longest, or empty if there is none. */
-    Optional<List<X509Certificate>> path(List<X509Certificate> chain) {
-        return path(chain, false);
+    /**
+     * Returns the paths from the leaf to a trusted CA, beginning with the one that stays valid for longest. A CA may
+     * have several certificates with different constraints.
+     *
+     * @param isAllowed tests a path that has just been extended by one CA
+     */
+    List<List<X509Certificate>> paths(List<X509Certificate> chain, Predicate<List<X509Certificate>> isAllowed) {
+        return longestPaths(chain, isAllowed).stream().filter(this::isTrusted).toList();
     }
 
-    /** Like {@link #path}, but if no trusted CA is reached, returns the best path that the chain itself contains. */
+    /** Returns the best path to a trusted CA. If there is none, returns the best path within the chain itself. */
     List<X509Certificate> pathOrPrefix(List<X509Certificate> chain) {
-        return path(chain).or(() -> path(chain, true)).orElseThrow();
+        List<List<X509Certificate>> all = longestPaths(chain, any -> true);
+        return all.stream().filter(this::isTrusted).findFirst().orElse(all.get(0));
     }
 
-    private Optional<List<X509Certificate>> path(List<X509Certificate> chain, boolean mayEndAnywhere) {
+    /** Returns whether a path ends with a trusted certificate. */
+    boolean isTrusted(List<X509Certificate> path) {
+        return contains(path.get(path.size() - 1));
+    }
+
+    /** Returns the paths that have reached a trusted CA or have no further issuer, best first. */
+    private List<List<X509Certificate>> longestPaths(
+            List<X509Certificate> chain, Predicate<List<X509Certificate>> isAllowed) {
         Instant now = Instant.now();
         Queue<List<X509Certificate>> paths =
                 new PriorityQueue<>(Comparator.<List<X509Certificate>, Instant>comparing(path -> validUntil(path, now))
                         .reversed()
                         .thenComparingInt(List::size));
         paths.add(chain.subList(0, 1));
-        Set<X509Certificate> seen = new HashSet<>(chain.subList(0, 1));
+        Map<X509Certificate, Integer> pathCounts = new HashMap<>();
+        List<List<X509Certificate>> ended = new ArrayList<>();
         while (!paths.isEmpty()) {
             List<X509Certificate> path = paths.remove();
-            X509Certificate last = path.get(path.size() - 1);
-            if (contains(last)) {
-                return Optional.of(path);
+            List<List<X509Certificate>> longer = isTrusted(path)
+                    ? List.of()
+                    : issuersOf(path.get(path.size() - 1), chain, path).stream()
+                            .filter(ca -> pathCounts.getOrDefault(ca, 0) < MAX_PATHS_PER_CA)
+                            .map(ca ->
+                                    Stream.concat(path.stream(), Stream.of(ca)).toList())
+                            .filter(isAllowed)
+                            .toList();
+            longer.forEach(each -> pathCounts.merge(each.get(path.size()), 1, Integer::sum));
+            paths.addAll(longer);
+            if (longer.isEmpty()) {
+                ended.add(path);
             }
-            List<X509Certificate> issuers = issuersOf(last, chain, seen);
-            if (mayEndAnywhere && issuers.isEmpty()) {
-                return Optional.of(path);
-            }
-            seen.addAll(issuers);
-            issuers.forEach(
-                    ca -> paths.add(Stream.concat(path.stream(), Stream.of(ca)).toList()));
         }
-        return Optional.empty();
+        return ended;
     }
 
     /**

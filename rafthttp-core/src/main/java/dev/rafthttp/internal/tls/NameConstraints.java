@@ -8,10 +8,13 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
- * The name constraints of a CA (RFC 5280, section 4.2.1.10). The JDK matches all names except IP addresses. Immutable.
+ * The name constraints of a CA (RFC 5280, section 4.2.1.10). Immutable.
+ *
+ * <p>Names must pass two matchers. {@link GeneralName} matches as Go does. The JDK matches the intermediate CAs when it
+ * validates a path, and this class applies its matcher to the root too, except for IP addresses.
  *
  * <p>Java 17 compares an address with the ranges of both families. An IPv4 address then causes an exception if the CA
  * excludes {@code ::/0}, and an IPv6 address matches {@code 0.0.0.0/0}. Java 25 is correct. {@code PeerTrustTest} has
@@ -19,27 +22,23 @@ import java.util.stream.IntStream;
  */
 final class NameConstraints {
     private static final String NAME_CONSTRAINTS = "2.5.29.30";
-    private static final String ALTERNATIVE_NAMES = "2.5.29.17";
     private static final int PERMITTED_SUBTREES = 0xa0;
-    private static final int IP_ADDRESS = 0x87;
     private static final String REMEDY = "trust the certificate's issuer instead of its root";
 
     private final X509CertSelector allNames = new X509CertSelector();
     private final X509CertSelector otherNames = new X509CertSelector();
 
-    // Each range is an address, followed by a mask of the same length.
-    private final List<byte[]> permitted = new ArrayList<>();
-    private final List<byte[]> excluded = new ArrayList<>();
+    private final List<GeneralName> permitted = new ArrayList<>();
+    private final List<GeneralName> excluded = new ArrayList<>();
 
     private NameConstraints(Der constraints) throws IOException, InvalidPemException {
         List<byte[]> withoutRanges = new ArrayList<>();
         for (Der subtrees : constraints.elements()) {
             List<byte[]> others = new ArrayList<>();
             for (Der subtree : subtrees.elements()) {
-                if (subtree.first().tag() == IP_ADDRESS) {
-                    (subtrees.tag() == PERMITTED_SUBTREES ? permitted : excluded)
-                            .add(subtree.first().content());
-                } else {
+                GeneralName base = GeneralName.of(subtree.first());
+                (subtrees.tag() == PERMITTED_SUBTREES ? permitted : excluded).add(base);
+                if (base.tag() != GeneralName.IP) {
                     others.add(subtree.encoded());
                 }
             }
@@ -51,7 +50,31 @@ final class NameConstraints {
         otherNames.setNameConstraints(Der.encode(Der.SEQUENCE, withoutRanges.toArray(byte[][]::new)));
     }
 
-    /** Returns whether a CA has no name constraints, or the leaf obeys them. */
+    /**
+     * Returns the first name that violates a CA's constraints as Go reads them, formatted for an error message.
+     *
+     * @param below the leaf, followed by the CAs between it and {@code ca}
+     */
+    static Optional<String> forbiddenName(X509Certificate ca, List<X509Certificate> below) {
+        try {
+            NameConstraints constraints = of(ca).orElse(null);
+            if (constraints == null) {
+                return Optional.empty();
+            }
+            List<GeneralName> names = new ArrayList<>(GeneralName.ofLeaf(below.get(0)));
+            for (X509Certificate intermediate : below.subList(1, below.size())) {
+                names.addAll(GeneralName.alternatives(intermediate));
+            }
+            return names.stream()
+                    .filter(name -> !constraints.permits(name))
+                    .findFirst()
+                    .map(GeneralName::toString);
+        } catch (CertificateException | InvalidPemException e) {
+            return Optional.of("any name (" + e.getMessage() + ")");
+        }
+    }
+
+    /** Returns whether a CA has no name constraints, or the leaf obeys them as the JDK reads them. */
     static boolean permit(X509Certificate ca, X509Certificate leaf) throws CertificateException {
         Optional<NameConstraints> constraints = of(ca);
         return constraints.isEmpty() || constraints.get().permitsNames(leaf);
@@ -114,16 +137,15 @@ final class NameConstraints {
     }
 
     private boolean permitsNames(X509Certificate leaf) throws CertificateException {
-        return otherNames.match(leaf) && addresses(leaf).stream().allMatch(this::permitsAddress);
+        return otherNames.match(leaf) && addresses(leaf).stream().allMatch(this::permits);
     }
 
-    private boolean permitsAddress(byte[] address) {
-        return (permitted.isEmpty() || permitted.stream().anyMatch(range -> contains(range, address)))
-                && excluded.stream().noneMatch(range -> contains(range, address));
+    private boolean permits(GeneralName name) {
+        return name.obeys(permitted, excluded);
     }
 
     private boolean hasRanges() {
-        return !permitted.isEmpty() || !excluded.isEmpty();
+        return Stream.concat(permitted.stream(), excluded.stream()).anyMatch(base -> base.tag() == GeneralName.IP);
     }
 
     /** Without an address among the leaf's names, the JDK matches its common name, which is a different matter. */
@@ -135,26 +157,13 @@ final class NameConstraints {
         }
     }
 
-    private static boolean contains(byte[] range, byte[] address) {
-        return range.length == 2 * address.length
-                && IntStream.range(0, address.length)
-                        .allMatch(i -> ((address[i] ^ range[i]) & range[address.length + i]) == 0);
-    }
-
-    private static List<byte[]> addresses(X509Certificate leaf) throws CertificateException {
-        List<byte[]> addresses = new ArrayList<>();
-        byte[] extension = leaf.getExtensionValue(ALTERNATIVE_NAMES);
+    private static List<GeneralName> addresses(X509Certificate leaf) throws CertificateException {
         try {
-            for (Der name : extension == null
-                    ? List.<Der>of()
-                    : Der.of(extension).first().elements()) {
-                if (name.tag() == IP_ADDRESS) {
-                    addresses.add(name.content());
-                }
-            }
+            return GeneralName.alternatives(leaf).stream()
+                    .filter(name -> name.tag() == GeneralName.IP)
+                    .toList();
         } catch (InvalidPemException e) {
             throw new CertificateException("cannot parse the names of " + CertificateNames.describe(leaf), e);
         }
-        return addresses;
     }
 }

@@ -4,7 +4,7 @@ import java.net.Socket;
 import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
-import java.util.List;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +31,20 @@ final class OwnCertificate extends X509ExtendedKeyManager {
     }
 
     private @Nullable String choose(String alias, String... keyTypes) {
-        return List.of(keyTypes).contains(credential(alias).key().getAlgorithm()) ? alias : null;
+        String algorithm = credential(alias).key().getAlgorithm();
+        return Stream.of(keyTypes).map(OwnCertificate::algorithmOf).anyMatch(algorithm::equals) ? alias : null;
+    }
+
+    /**
+     * Returns the key algorithm for a key type. The JDK asks for the algorithm itself. Bouncy Castle's JSSE provider
+     * appends the curve, which it then checks, or names the key exchange when it is a TLS 1.2 server.
+     */
+    private static String algorithmOf(String keyType) {
+        return switch (keyType) {
+            case "ECDHE_ECDSA" -> "EC";
+            case "ECDHE_RSA", "DHE_RSA" -> "RSA";
+            default -> keyType.startsWith("EC/") ? "EC" : keyType;
+        };
     }
 
     @Override

@@ -18,8 +18,11 @@ import java.security.cert.PKIXParameters;
 import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -33,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The trust manager for peers. Accepts a certificate if a trusted CA issued it, no certificate in its path is revoked,
  * it is on the allowlist, and it has the expected identity. The JDK's trust manager validates the chain and, for
- * outbound connections, the host name. Thread-safe.
+ * outbound connections, the host name. {@link IssuerRules} adds the checks that etcd performs. Thread-safe.
  */
 final class PeerTrust extends X509ExtendedTrustManager {
     /**
@@ -42,25 +45,28 @@ final class PeerTrust extends X509ExtendedTrustManager {
      */
     private static final String ANY_KEY_EXCHANGE = "UNKNOWN";
 
-    private static final int KEY_CERT_SIGN = 5;
+    /**
+     * The JDK's trust manager for each trust anchor in use. Given all anchors, it would choose among those that share a
+     * name and a key by chance, and validate another path than the one that was checked here.
+     */
+    private final Map<X509Certificate, X509ExtendedTrustManager> validators;
 
-    private final X509ExtendedTrustManager validator;
     private final Issuers issuers;
     private final AllowedPeers allowed;
     private final Supplier<RevokedCertificates> revoked;
     private final CertificateCheck identity;
 
     private interface Validation {
-        void run(X509Certificate[] path) throws CertificateException;
+        void run(X509ExtendedTrustManager jdk, X509Certificate[] path) throws CertificateException;
     }
 
     private PeerTrust(
-            X509ExtendedTrustManager validator,
+            Map<X509Certificate, X509ExtendedTrustManager> validators,
             Issuers issuers,
             AllowedPeers allowed,
             Supplier<RevokedCertificates> revoked,
             CertificateCheck identity) {
-        this.validator = validator;
+        this.validators = validators;
         this.issuers = issuers;
         this.allowed = allowed;
         this.revoked = revoked;
@@ -77,29 +83,32 @@ final class PeerTrust extends X509ExtendedTrustManager {
      *     CRLs in memory
      */
     static PeerTrust of(List<X509Certificate> trusted, AllowedPeers allowed, Supplier<RevokedCertificates> revoked) {
+        List<X509Certificate> cas =
+                trusted.isEmpty() ? List.of(validatorOf(null).getAcceptedIssuers()) : trusted;
+        return new PeerTrust(new ConcurrentHashMap<>(), new Issuers(cas), allowed, revoked, any -> Optional.empty());
+    }
+
+    /** @param anchor the only trusted certificate, or null for the JVM's defaults */
+    private static X509ExtendedTrustManager validatorOf(@Nullable X509Certificate anchor) {
         try {
             TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            factory.init(trusted.isEmpty() ? null : storeOf(trusted));
-            var validator = (X509ExtendedTrustManager) factory.getTrustManagers()[0];
-            Issuers issuers = new Issuers(List.of(validator.getAcceptedIssuers()));
-            return new PeerTrust(validator, issuers, allowed, revoked, any -> Optional.empty());
+            factory.init(anchor == null ? null : storeOf(anchor));
+            return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
         } catch (GeneralSecurityException | IOException e) {
             throw new IllegalStateException("cannot create trust manager", e);
         }
     }
 
-    private static KeyStore storeOf(List<X509Certificate> trusted) throws GeneralSecurityException, IOException {
+    private static KeyStore storeOf(X509Certificate anchor) throws GeneralSecurityException, IOException {
         KeyStore store = KeyStore.getInstance("JKS");
         store.load(null, null);
-        for (X509Certificate each : trusted) {
-            store.setCertificateEntry("ca" + store.size(), each);
-        }
+        store.setCertificateEntry("ca", anchor);
         return store;
     }
 
     /** Returns a copy that also checks the certificate's identity. */
     PeerTrust expecting(CertificateCheck check) {
-        return new PeerTrust(validator, issuers, allowed, revoked, check);
+        return new PeerTrust(validators, issuers, allowed, revoked, check);
     }
 
     Issuers issuers() {
@@ -143,50 +152,65 @@ final class PeerTrust extends X509ExtendedTrustManager {
     }
 
     /** @param presented the chain that the peer presented, leaf first */
-    private void check(X509Certificate[] presented, Validation validation) throws CertificateException {
+    private void check(X509Certificate[] presented, boolean isServer, Validation validation)
+            throws CertificateException {
         List<X509Certificate> chain = issuers.withoutUntrustedCas(List.of(presented));
         // The JDK tries no other path if an ordered chain contains an expired CA, and reorders only short chains.
-        List<X509Certificate> path = issuers.path(chain).orElse(chain.subList(0, 1));
-        List<X509Certificate> toRoot = path;
-        if (path.size() > 1) {
-            toRoot = issuers.extendToRoot(path);
-            // Check this first, because open connections tolerate an expiry, which must not hide a violation.
-            checkAnchorConstraints(toRoot);
-            NameConstraints.checkIntermediates(toRoot);
+        CertificateException ofBestPath = null;
+        for (List<X509Certificate> path : paths(chain, isServer)) {
+            try {
+                checkPath(path, isServer, validation);
+            } catch (CertificateException e) {
+                ofBestPath = Objects.requireNonNullElse(ofBestPath, e);
+                continue;
+            }
+            checkValidated(chain);
+            return;
         }
+        throw ofBestPath == null ? untrusted(chain) : ofBestPath;
+    }
+
+    private void checkPath(List<X509Certificate> path, boolean isServer, Validation validation)
+            throws CertificateException {
+        // Check this first, because open connections tolerate an expiry, which must not hide a violation.
+        List<X509Certificate> toRoot = checkIssuers(path, isServer);
+        // The JDK does not check the validity period of the anchor.
+        for (X509Certificate each : path) {
+            checkValidity(each);
+        }
+        X509ExtendedTrustManager jdk = validators.computeIfAbsent(path.get(path.size() - 1), PeerTrust::validatorOf);
         try {
-            // The JDK's trust manager stops at the first trusted certificate, and does not check that one.
-            validation.run(path.toArray(X509Certificate[]::new));
-            path.get(path.size() - 1).checkValidity();
+            validation.run(jdk, path.toArray(X509Certificate[]::new));
             if (toRoot.size() > path.size()) {
                 validateBelowAnchor(toRoot);
             }
         } catch (CertificateException e) {
-            throw explained(chain, e);
+            throw failedValidation(path, String.valueOf(e.getMessage()), e);
+        } catch (RuntimeException e) {
+            throw jdkFailed(path, e);
         }
-        checkValidated(chain);
     }
 
-    /** Applies the constraints of a path's trust anchor, which Go enforces and the JDK ignores. */
-    private static void checkAnchorConstraints(List<X509Certificate> path) throws CertificateException {
-        X509Certificate leaf = path.get(0);
-        X509Certificate anchor = path.get(path.size() - 1);
-        // RFC 5280, section 6.1: self-issued intermediates do not count toward the path length.
-        long intermediates = path.subList(1, path.size() - 1).stream()
-                .filter(ca -> !Issuers.isSelfIssued(ca))
-                .count();
-        String violation;
-        if (!mayIssue(anchor)) {
-            violation = "which is trusted but is not a CA";
-        } else if (anchor.getVersion() >= 3 && intermediates > anchor.getBasicConstraints()) {
-            violation = "whose path length constraint it violates";
-        } else if (!NameConstraints.permit(anchor, leaf)) {
-            violation = "whose name constraints it violates";
-        } else {
-            return;
+    /** Returns the paths to a trusted CA, best first. They violate the {@link IssuerRules} only if all paths do. */
+    List<List<X509Certificate>> paths(List<X509Certificate> chain, boolean isServer) {
+        List<List<X509Certificate>> allowedPaths = issuers.paths(chain, path -> IssuerRules.allowLast(path, isServer));
+        return allowedPaths.isEmpty() ? issuers.paths(chain, any -> true) : allowedPaths;
+    }
+
+    /** Checks what the CAs of a path require of its leaf. Returns the path, {@linkplain Issuers#extendToRoot extended}. */
+    List<X509Certificate> checkIssuers(List<X509Certificate> path, boolean isServer) throws CertificateException {
+        if (path.size() == 1) {
+            return path;
         }
-        throw new CertificateException("certificate for " + CertificateNames.describe(leaf) + " was issued by "
-                + CertificateNames.describe(anchor) + ", " + violation);
+        IssuerRules.check(path, isServer);
+        List<X509Certificate> toRoot = issuers.extendToRoot(path);
+        try {
+            IssuerRules.checkRoot(toRoot);
+            NameConstraints.checkIntermediates(toRoot);
+        } catch (RuntimeException e) {
+            throw jdkFailed(path, e);
+        }
+        return toRoot;
     }
 
     static void validateBelowAnchor(List<X509Certificate> path) throws CertificateException {
@@ -202,33 +226,22 @@ final class PeerTrust extends X509ExtendedTrustManager {
     }
 
     /**
-     * PKIX does not check a trust anchor, but the trusted CA file may contain a member's own certificate. As in Go, a
-     * version 1 certificate may issue others, because it cannot state whether it is a CA.
-     */
-    private static boolean mayIssue(X509Certificate anchor) {
-        boolean[] usage = anchor.getKeyUsage();
-        return anchor.getVersion() < 3
-                || (anchor.getBasicConstraints() >= 0 && (usage == null || usage[KEY_CERT_SIGN]));
-    }
-
-    /**
      * Extends the JDK's validation to a leaf whose key usage lacks digitalSignature. Go ignores that extension, and
      * widely copied OpenSSL configurations set only keyEncipherment.
      *
      * @param dialing the engine that may require a host name, if this is an outbound handshake
      */
-    private static Validation ignoringKeyUsage(boolean isServer, @Nullable SSLEngine dialing, Validation jdk) {
-        return path -> {
+    private static Validation ignoringKeyUsage(boolean isServer, @Nullable SSLEngine dialing, Validation strict) {
+        return (jdk, path) -> {
             X509Certificate leaf = path[0];
             boolean[] usage = leaf.getKeyUsage();
             if (usage == null || usage[0] || path.length == 1) {
-                jdk.run(path);
+                strict.run(jdk, path);
                 return;
             }
             validateBelowAnchor(List.of(path));
             if (!Certificates.allowsAuthentication(leaf, isServer)) {
-                throw new CertificateException(
-                        "its extended key usage lacks " + (isServer ? "serverAuth" : "clientAuth"));
+                throw new CertificateException("its extended key usage lacks " + Certificates.usageName(isServer));
             }
             if (dialing != null) {
                 String hostCheck = dialing.getSSLParameters().getEndpointIdentificationAlgorithm();
@@ -260,63 +273,72 @@ final class PeerTrust extends X509ExtendedTrustManager {
         }
     }
 
-    /**
-     * Returns an exception with a more helpful message. The JDK's message is usually just "path building failed", and
-     * identifies neither the certificate nor its validity period.
-     */
-    private CertificateException explained(List<X509Certificate> chain, CertificateException failure) {
-        String own = "certificate for " + CertificateNames.describe(chain.get(0));
-        List<X509Certificate> path = issuers.pathOrPrefix(chain);
-        if (!issuers.contains(path.get(path.size() - 1))) {
-            X500Principal issuer = path.get(path.size() - 1).getIssuerX500Principal();
-            boolean isNameTrusted = !issuers.named(issuer).isEmpty();
-            return new CertificateException(
-                    own + " was issued by CA \"" + CertificateNames.shortened(issuer.getName()) + "\", which "
-                            + (isNameTrusted ? "has the name of a trusted CA but a different key" : "is not trusted"),
-                    failure);
+    /** Explains a chain that leads to no trusted CA. */
+    private CertificateException untrusted(List<X509Certificate> chain) {
+        List<X509Certificate> prefix = issuers.pathOrPrefix(chain);
+        X500Principal issuer = prefix.get(prefix.size() - 1).getIssuerX500Principal();
+        boolean isNameTrusted = !issuers.named(issuer).isEmpty();
+        return new CertificateException("certificate for " + CertificateNames.describe(chain.get(0))
+                + " was issued by CA \"" + CertificateNames.shortened(issuer.getName()) + "\", which "
+                + (isNameTrusted ? "has the name of a trusted CA but a different key" : "is not trusted"));
+    }
+
+    private static void checkValidity(X509Certificate certificate) throws CertificateException {
+        try {
+            certificate.checkValidity();
+        } catch (CertificateExpiredException | CertificateNotYetValidException e) {
+            throw new CertificateException(Certificates.validity(certificate), e);
         }
-        for (X509Certificate each : path) {
-            try {
-                each.checkValidity();
-            } catch (CertificateExpiredException | CertificateNotYetValidException e) {
-                return new CertificateException(Certificates.validity(each), e);
-            }
-        }
-        return new CertificateException(own + " failed validation: " + failure.getMessage(), failure);
+    }
+
+    /** Java 17 and 25 throw unchecked exceptions for some name constraints, for example on a URI without a host. */
+    private static CertificateException jdkFailed(List<X509Certificate> path, RuntimeException failure) {
+        return failedValidation(path, "the JDK cannot process its names or the name constraints of its CAs", failure);
+    }
+
+    private static CertificateException failedValidation(List<X509Certificate> path, String reason, Exception cause) {
+        return new CertificateException(
+                "certificate for " + CertificateNames.describe(path.get(0)) + " failed validation: " + reason, cause);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        check(chain, ignoringKeyUsage(false, null, path -> validator.checkClientTrusted(path, authType, engine)));
+        check(
+                chain,
+                false,
+                ignoringKeyUsage(false, null, (jdk, path) -> jdk.checkClientTrusted(path, authType, engine)));
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
-        check(chain, path -> validator.checkClientTrusted(path, authType, socket));
+        check(chain, false, (jdk, path) -> jdk.checkClientTrusted(path, authType, socket));
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        check(chain, ignoringKeyUsage(false, null, path -> validator.checkClientTrusted(path, authType)));
+        check(chain, false, ignoringKeyUsage(false, null, (jdk, path) -> jdk.checkClientTrusted(path, authType)));
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        check(chain, ignoringKeyUsage(true, engine, path -> validator.checkServerTrusted(path, authType, engine)));
+        check(
+                chain,
+                true,
+                ignoringKeyUsage(true, engine, (jdk, path) -> jdk.checkServerTrusted(path, authType, engine)));
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
-        check(chain, path -> validator.checkServerTrusted(path, authType, socket));
+        check(chain, true, (jdk, path) -> jdk.checkServerTrusted(path, authType, socket));
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        check(chain, ignoringKeyUsage(true, null, path -> validator.checkServerTrusted(path, authType)));
+        check(chain, true, ignoringKeyUsage(true, null, (jdk, path) -> jdk.checkServerTrusted(path, authType)));
     }
 
     /**

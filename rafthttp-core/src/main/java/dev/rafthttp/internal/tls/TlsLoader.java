@@ -42,9 +42,9 @@ final class TlsLoader {
     /** @throws TlsFilesException if any file is invalid */
     TlsLoader(PeerTls tls) throws TlsFilesException {
         this.tls = tls;
-        server = new Part<>(load -> tls.hasCertificate()
-                ? load.credential(TlsFile.CERTIFICATE, tls.certFile(), TlsFile.KEY, tls.keyFile())
-                : Optional.empty());
+        server = new Part<>(load -> tls.certificate()
+                .flatMap(
+                        files -> load.credential(TlsFile.CERTIFICATE, files.certFile(), TlsFile.KEY, files.keyFile())));
         client = new Part<>(load -> tls.clientCertificate()
                 .flatMap(files -> load.credential(
                         TlsFile.CLIENT_CERTIFICATE, files.certFile(), TlsFile.CLIENT_KEY, files.keyFile())));
@@ -103,7 +103,7 @@ final class TlsLoader {
         return new TlsMaterial(
                 server.value,
                 client.value.or(() -> server.value),
-                PeerTrust.of(cas(), tls.allowed(), () -> revoked.value.orElse(RevokedCertificates.NONE)));
+                PeerTrust.of(cas(), tls.allowedPeers(), () -> revoked.value.orElse(RevokedCertificates.NONE)));
     }
 
     /** A value that is loaded from files that belong together. It is empty if they are not configured. */

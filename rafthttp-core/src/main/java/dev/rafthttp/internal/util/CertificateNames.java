@@ -114,6 +114,11 @@ public final class CertificateNames {
         return pattern.equals(name) || dot > 0 && pattern.equals("*" + name.substring(dot));
     }
 
+    /** Returns whether the text is an IP literal. */
+    public static boolean isAddress(String text) {
+        return address(text) != null;
+    }
+
     /** Parses an IP literal without a DNS lookup. Returns null for any other text. */
     private static @Nullable InetAddress address(String text) {
         String bare = text.startsWith("[") && text.endsWith("]") ? text.substring(1, text.length() - 1) : text;

@@ -1,5 +1,7 @@
 package dev.rafthttp.internal.tls;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
@@ -45,8 +47,8 @@ class CertificateHealthTest {
     }
 
     private void use(Issued issued, String issuers) throws IOException {
-        Files.writeString(files.certFile(), issued.certificatePem() + issuers);
-        Files.writeString(files.keyFile(), issued.keyPem());
+        Files.writeString(certFile(files), issued.certificatePem() + issuers);
+        Files.writeString(keyFile(files), issued.keyPem());
     }
 
     private TlsStatus status(PeerTls tls) throws IOException {
@@ -86,8 +88,16 @@ class CertificateHealthTest {
         TestCa issuer = ca.intermediate("issuer");
         use(issuer.issue("member", HOST), TestCa.pem(ca.reissue(issuer, soon)));
 
-        assertThat(status(files).expiry()).containsExactly(entry(files.certFile(), soon));
-        assertProblem(files, Kind.CERTIFICATE_EXPIRING, files.certFile(), "CN=issuer");
+        assertThat(status(files).expiry()).containsExactly(entry(certFile(files), soon));
+        assertProblem(files, Kind.CERTIFICATE_EXPIRING, certFile(files), "CN=issuer");
+    }
+
+    @Test
+    void shouldReportCertificateWhenItsIssuerIsSignedWithSha1() throws Exception {
+        TestCa issuer = ca.intermediate("issuer");
+        use(issuer.issue("member", HOST), TestCa.pem(ca.draft(issuer).sign("SHA1withECDSA")));
+
+        assertProblem(files, Kind.CERTIFICATE_UNUSABLE, certFile(files), "with SHA-1");
     }
 
     @Test
@@ -99,7 +109,7 @@ class CertificateHealthTest {
         X509Certificate[] chain = {member.certificate(), constrained};
 
         if (TlsMaterial.load(files).trust().rejection(chain, false, false).isPresent()) {
-            assertProblem(files, Kind.CERTIFICATE_UNUSABLE, files.certFile(), "IP address name constraints");
+            assertProblem(files, Kind.CERTIFICATE_UNUSABLE, certFile(files), "IP address name constraints");
         } else {
             assertThat(status(files).problems()).isEmpty();
         }
@@ -109,7 +119,7 @@ class CertificateHealthTest {
     void shouldReportCaFileWhenRootExpiresFirst() throws Exception {
         Files.writeString(caFile, TestCa.pem(ca.reissue(ca, soon)));
 
-        assertThat(status(files).expiry()).containsExactly(entry(files.certFile(), soon));
+        assertThat(status(files).expiry()).containsExactly(entry(certFile(files), soon));
         assertProblem(files, Kind.CERTIFICATE_EXPIRING, caFile, "CN=ca");
     }
 
@@ -120,7 +130,7 @@ class CertificateHealthTest {
         Files.writeString(caFile, TestCa.pem(other.reissue(other, past)) + TestCa.pem(ca.reissue(ca, past)) + ca.pem());
 
         assertThat(status(files).problems()).isEmpty();
-        assertThat(status(files).expiry().get(files.certFile())).isAfter(soon);
+        assertThat(status(files).expiry().get(certFile(files))).isAfter(soon);
     }
 
     @Test
@@ -128,8 +138,11 @@ class CertificateHealthTest {
         use(ca.issueForPurpose("member", HOST, true), "");
         PeerTls separate = ca.mutualWithClientCertificate(directory, "separate", HOST);
 
-        assertProblem(files, Kind.CERTIFICATE_UNUSABLE, files.certFile(), "clientAuth");
-        assertThat(status(PeerTls.of(files.certFile(), files.keyFile())).problems())
+        assertProblem(files, Kind.CERTIFICATE_UNUSABLE, certFile(files), "clientAuth");
+        assertThat(status(PeerTls.builder()
+                                .certificate(certFile(files), keyFile(files))
+                                .build())
+                        .problems())
                 .isEmpty();
         assertThat(status(separate).problems()).isEmpty();
         assertThat(status(separate).expiry()).hasSize(2);
@@ -141,11 +154,14 @@ class CertificateHealthTest {
                 directory.resolve("crl"),
                 ca.revoke(TlsMaterial.load(files).certificate()).getEncoded());
 
-        assertProblem(files.withCrl(crl), Kind.CERTIFICATE_UNUSABLE, files.certFile(), "is revoked by " + crl);
         assertProblem(
-                files.withAllowedPeers(AllowedPeers.ofCommonNames("other")),
+                files.toBuilder().crl(crl).build(), Kind.CERTIFICATE_UNUSABLE, certFile(files), "is revoked by " + crl);
+        assertProblem(
+                files.toBuilder()
+                        .allowedPeers(AllowedPeers.ofCommonNames("other"))
+                        .build(),
                 Kind.CERTIFICATE_UNTRUSTED,
-                files.certFile(),
+                certFile(files),
                 "allowed peer names");
     }
 
@@ -153,6 +169,6 @@ class CertificateHealthTest {
     void shouldReportCertificateWhenIntermediateIsMissing() throws Exception {
         use(ca.intermediate("issuer").issue("member", HOST), "");
 
-        assertProblem(files, Kind.CERTIFICATE_UNTRUSTED, files.certFile(), "append its intermediate CAs");
+        assertProblem(files, Kind.CERTIFICATE_UNTRUSTED, certFile(files), "append its intermediate CAs");
     }
 }

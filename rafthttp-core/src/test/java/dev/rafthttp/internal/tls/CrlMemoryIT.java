@@ -92,8 +92,9 @@ class CrlMemoryIT {
             Path file = Path.of(args[0], "crl");
             Files.copy(Path.of(args[0], "crl0"), file, StandardCopyOption.REPLACE_EXISTING);
             try {
-                TlsLoader loader =
-                        new TlsLoader(PeerTls.trustOnly(Path.of(args[0], "ca")).withCrl(file));
+                TlsLoader loader = new TlsLoader(PeerTls.trustOnly(Path.of(args[0], "ca")).toBuilder()
+                        .crl(file)
+                        .build());
                 int loaded = 1;
                 for (int i = 1; Files.exists(Path.of(args[0], "crl" + i)); i++) {
                     RETAINED.add(loader.material().newContext());

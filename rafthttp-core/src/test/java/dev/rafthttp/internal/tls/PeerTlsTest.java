@@ -1,5 +1,7 @@
 package dev.rafthttp.internal.tls;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -25,8 +27,8 @@ import java.security.interfaces.RSAPrivateCrtKey;
 import java.security.spec.ECGenParameterSpec;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.RSAPublicKeySpec;
+import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
@@ -128,7 +130,8 @@ class PeerTlsTest {
     void shouldAcceptCombinedCertificateAndKeyFile() throws Exception {
         Path both = write("both.pem", issued.keyPem() + issued.certificatePem());
 
-        assertThat(TlsErrors.in(PeerTls.of(both, both))).isEmpty();
+        assertThat(TlsErrors.in(PeerTls.builder().certificate(both, both).build()))
+                .isEmpty();
     }
 
     @Test
@@ -144,8 +147,8 @@ class PeerTlsTest {
         assertThat(TlsErrors.in(tls))
                 .extracting(TlsValidationError::file, TlsValidationError::path, TlsValidationError::problem)
                 .containsExactly(
-                        tuple(TlsFile.CERTIFICATE, tls.certFile(), "contains no certificate"),
-                        tuple(TlsFile.KEY, tls.keyFile(), "is not in PEM format: missing \"-----BEGIN\" line"),
+                        tuple(TlsFile.CERTIFICATE, certFile(tls), "contains no certificate"),
+                        tuple(TlsFile.KEY, keyFile(tls), "is not in PEM format: missing \"-----BEGIN\" line"),
                         tuple(
                                 TlsFile.TRUSTED_CA,
                                 tls.trustedCaFile().orElseThrow(),
@@ -206,7 +209,7 @@ class PeerTlsTest {
             sparse.setLength(TlsLoader.MAX_FILE_BYTES + 1L);
         }
 
-        assertThat(TlsErrors.in(PeerTls.of(directory, large)))
+        assertThat(TlsErrors.in(PeerTls.builder().certificate(directory, large).build()))
                 .extracting(TlsValidationError::problem)
                 .satisfiesExactly(
                         problem -> assertThat(problem).startsWith("cannot be read: "),
@@ -216,29 +219,45 @@ class PeerTlsTest {
     }
 
     @Test
-    void shouldRejectClientAuthWithoutTrustedCa() {
+    void shouldRequireClientCertificatesWhenListenerTrustsCaUnlessCallerSaysOtherwise() {
         Path any = directory.resolve("any");
+        PeerTls serverOnly = PeerTls.builder().certificate(any, any).build();
+        PeerTls trusting = serverOnly.toBuilder().trustedCa(any).build();
 
-        assertThatThrownBy(() -> new PeerTls(
-                        any,
-                        any,
-                        Optional.empty(),
-                        Optional.empty(),
-                        true,
-                        AllowedPeers.ANY,
-                        Optional.empty(),
-                        MemberBinding.BY_HOST,
-                        TlsVersion.TLS_1_2,
-                        PeerTls.DEFAULT_RENEWAL))
-                .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("requires a trusted CA file");
+        assertThat(serverOnly.clientCertAuth()).isFalse();
+        assertThat(trusting.clientCertAuth()).isTrue();
+        assertThat(trusting.toBuilder().allowUnauthenticatedClients().build().clientCertAuth())
+                .isFalse();
+    }
+
+    @Test
+    void shouldKeepEverySettingWhenCopied() {
+        PeerTls tls = PeerTls.builder()
+                .certificate(Path.of("a"), Path.of("b"))
+                .clientCertificate(Path.of("c"), Path.of("d"))
+                .trustedCa(Path.of("e"))
+                .crl(Path.of("f"))
+                .binding(MemberBinding.NONE)
+                .minVersion(TlsVersion.TLS_1_3)
+                .renewal(Duration.ofSeconds(1))
+                .build();
+
+        for (PeerTls each : List.of(
+                tls.toBuilder().allowUnauthenticatedClients().build(),
+                tls.toBuilder().allowedPeers(AllowedPeers.ofCommonNames("g")).build())) {
+            assertThat(each.toBuilder().build()).usingRecursiveComparison().isEqualTo(each);
+            assertThat(each).isNotEqualTo(tls);
+        }
     }
 
     @Test
     void shouldRejectAllowlistWithoutClientAuth() {
         Path any = directory.resolve("any");
 
-        assertThatThrownBy(() -> PeerTls.of(any, any).withAllowedPeers(AllowedPeers.ofCommonNames("a", "b")))
+        assertThatThrownBy(() -> PeerTls.builder()
+                        .certificate(any, any)
+                        .allowedPeers(AllowedPeers.ofCommonNames("a", "b"))
+                        .build())
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(
                         "requires client certificate authentication (allowed CNs: [a, b], allowed host names: [])");

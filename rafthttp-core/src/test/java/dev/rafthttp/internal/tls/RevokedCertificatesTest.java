@@ -82,8 +82,9 @@ class RevokedCertificatesTest {
         list.addCRLEntry(one.getSerialNumber(), THEN, CRLReason.keyCompromise);
         Path file = Files.write(directory.resolve("large.crl"), ca.sign(list).getEncoded());
 
-        TlsMaterial material =
-                TlsMaterial.load(ca.mutual(directory, "member", "127.0.0.1").withCrl(file));
+        TlsMaterial material = TlsMaterial.load(ca.mutual(directory, "member", "127.0.0.1").toBuilder()
+                .crl(file)
+                .build());
 
         assertThat(Files.size(file)).isGreaterThan(1 << 20);
         assertThat(material.handshakeRejectionReason(new X509Certificate[] {one}))
@@ -146,7 +147,9 @@ class RevokedCertificatesTest {
     @Test
     void shouldDetectCrlFileChange(@TempDir Path directory) throws Exception {
         Path file = Files.write(directory.resolve("revoked.crl"), ca.revoke().getEncoded());
-        PeerTls tls = ca.mutual(directory, "member", "127.0.0.1").withCrl(file);
+        PeerTls tls = ca.mutual(directory, "member", "127.0.0.1").toBuilder()
+                .crl(file)
+                .build();
         TlsLoader loader = new TlsLoader(tls);
 
         assertThat(loader.reload()).isFalse();
@@ -169,8 +172,9 @@ class RevokedCertificatesTest {
         X509Certificate revoked = ca.issueExpired("stolen", "127.0.0.1").certificate();
         Path file =
                 Files.write(directory.resolve("revoked.crl"), ca.revoke(revoked).getEncoded());
-        TlsMaterial material =
-                TlsMaterial.load(ca.mutual(directory, "member", "127.0.0.1").withCrl(file));
+        TlsMaterial material = TlsMaterial.load(ca.mutual(directory, "member", "127.0.0.1").toBuilder()
+                .crl(file)
+                .build());
 
         assertThat(material.rejection(new X509Certificate[] {expired}, false)).isEmpty();
         assertThat(material.rejection(new X509Certificate[] {revoked}, false))
@@ -189,7 +193,7 @@ class RevokedCertificatesTest {
         Files.writeString(tls.trustedCaFile().orElseThrow(), ca.pem() + (isTrusted ? intermediate.pem() : ""));
         Path file = Files.write(directory.resolve("revoked.crl"), pem(ca.revoke(intermediate.certificate())));
 
-        TlsMaterial revoking = TlsMaterial.load(tls.withCrl(file));
+        TlsMaterial revoking = TlsMaterial.load(tls.toBuilder().crl(file).build());
 
         assertThat(TlsMaterial.load(tls).handshakeRejectionReason(chain)).isEmpty();
         assertThat(List.of(revoking.handshakeRejectionReason(chain), revoking.rejection(chain, true)))

@@ -1,5 +1,7 @@
 package dev.rafthttp.internal.tls;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,19 +12,27 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPairGenerator;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
+import javax.net.ssl.TrustManager;
 import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.jce.provider.BouncyCastleProvider;
+import org.bouncycastle.jsse.provider.BouncyCastleJsseProvider;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests mutual TLS handshakes with files that etcd accepts. */
@@ -47,15 +57,24 @@ class TlsHandshakeTest {
     /** Connects two members with the same files, and returns the subjects of the server and the client. */
     private static List<String> handshake(PeerTls tls, String protocol) throws IOException {
         TlsMaterial material = TlsMaterial.load(tls);
-        SSLEngine server = material.newContext().createSSLEngine();
+        return handshake(material.newContext(), material.newContext(), protocol);
+    }
+
+    private static List<String> handshake(SSLContext ofServer, SSLContext ofClient, String protocol)
+            throws IOException {
+        SSLEngine server = ofServer.createSSLEngine();
         server.setUseClientMode(false);
         server.setNeedClientAuth(true);
-        SSLEngine client = material.newContext().createSSLEngine(HOST, 2380);
+        SSLEngine client = ofClient.createSSLEngine(HOST, 2380);
         SSLParameters parameters = client.getSSLParameters();
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
         client.setSSLParameters(parameters);
         client.setUseClientMode(true);
         client.setEnabledProtocols(new String[] {protocol});
+        // Jetty disables the RSA key exchange.
+        client.setEnabledCipherSuites(Stream.of(client.getEnabledCipherSuites())
+                .filter(suite -> !suite.startsWith("TLS_RSA_"))
+                .toArray(String[]::new));
         ByteBuffer toServer = ByteBuffer.allocate(1 << 20);
         ByteBuffer toClient = ByteBuffer.allocate(1 << 20);
         client.beginHandshake();
@@ -95,8 +114,8 @@ class TlsHandshakeTest {
 
     private void use(TestCa issuer, String issuers) throws IOException {
         Issued issued = issuer.issue("member", HOST);
-        Files.writeString(files.certFile(), issued.certificatePem() + issuers);
-        Files.writeString(files.keyFile(), issued.keyPem());
+        Files.writeString(certFile(files), issued.certificatePem() + issuers);
+        Files.writeString(keyFile(files), issued.keyPem());
     }
 
     @ParameterizedTest
@@ -113,6 +132,22 @@ class TlsHandshakeTest {
     void shouldDialWithClientCertificateWhenItIsSeparate(String protocol) throws Exception {
         assertThat(handshake(ca.mutualWithClientCertificate(directory, "member", HOST), protocol))
                 .containsExactly("CN=member", "CN=member-client");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"TLSv1.2, EC, 256", "TLSv1.3, EC, 256", "TLSv1.3, EC, 384", "TLSv1.2, RSA, 2048", "TLSv1.3, RSA, 2048"})
+    void shouldConnectWhenProviderIsBouncyCastle(String protocol, String algorithm, int bits) throws Exception {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm);
+        generator.initialize(bits);
+        ca.issue("member", generator.generateKeyPair(), HOST).write(certFile(files), keyFile(files));
+        TlsMaterial material = TlsMaterial.load(files);
+        Credential own = material.server().orElseThrow();
+        SSLContext bouncyCastle =
+                SSLContext.getInstance("TLS", new BouncyCastleJsseProvider(new BouncyCastleProvider()));
+        bouncyCastle.init(new KeyManager[] {new OwnCertificate(own, own)}, new TrustManager[] {material.trust()}, null);
+
+        assertThat(handshake(bouncyCastle, material.newContext(), protocol)).isEqualTo(AUTHENTICATED);
+        assertThat(handshake(material.newContext(), bouncyCastle, protocol)).isEqualTo(AUTHENTICATED);
     }
 
     @Test
@@ -168,18 +203,20 @@ class TlsHandshakeTest {
     @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
     void shouldApplyOtherChecksWhenKeyUsageLacksDigitalSignature(String protocol) throws Exception {
         int usage = KeyUsage.keyEncipherment;
-        PeerTls tls = files.withClientCertificate(directory.resolve("client.pem"), directory.resolve("client.key"));
+        PeerTls tls = files.toBuilder()
+                .clientCertificate(directory.resolve("client.pem"), directory.resolve("client.key"))
+                .build();
         ca.issueForPurpose("member", HOST, false, usage)
                 .write(directory.resolve("client.pem"), directory.resolve("client.key"));
-        ca.issueForPurpose("member", HOST, true, usage).write(files.certFile(), files.keyFile());
+        ca.issueForPurpose("member", HOST, true, usage).write(certFile(files), keyFile(files));
 
         assertThat(handshake(tls, protocol)).isEqualTo(AUTHENTICATED);
         assertThatThrownBy(() -> handshake(files, protocol)).hasMessageContaining("lacks clientAuth");
 
-        ca.issueForPurpose("member", "192.0.2.9", true, usage).write(files.certFile(), files.keyFile());
+        ca.issueForPurpose("member", "192.0.2.9", true, usage).write(certFile(files), keyFile(files));
         assertThatThrownBy(() -> handshake(tls, protocol)).hasMessageContaining("No name matching");
 
-        new TestCa("ca").issueForPurpose("member", HOST, true, usage).write(files.certFile(), files.keyFile());
+        new TestCa("ca").issueForPurpose("member", HOST, true, usage).write(certFile(files), keyFile(files));
         assertThatThrownBy(() -> handshake(tls, protocol)).hasMessageContaining("a different key");
     }
 }

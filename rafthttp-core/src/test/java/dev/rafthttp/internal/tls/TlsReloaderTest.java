@@ -1,5 +1,7 @@
 package dev.rafthttp.internal.tls;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -75,7 +77,7 @@ class TlsReloaderTest {
 
     @Test
     void shouldNotReloadWhenFilesAreUnchanged() throws Exception {
-        write(files.certFile(), Files.readString(files.certFile()));
+        write(certFile(files), Files.readString(certFile(files)));
 
         pass();
 
@@ -126,7 +128,7 @@ class TlsReloaderTest {
     @ExpectedErrors("TLS problem")
     void shouldKeepOldContextAndLogOnceWhenOnlyCertificateChanges() throws Exception {
         Issued renewed = ca.issue("member", "127.0.0.1");
-        write(files.certFile(), renewed.certificatePem());
+        write(certFile(files), renewed.certificatePem());
 
         pass();
 
@@ -134,10 +136,10 @@ class TlsReloaderTest {
         assertThat(errors())
                 .singleElement()
                 .asString()
-                .contains("key file " + files.keyFile() + " does not match the certificate")
+                .contains("key file " + keyFile(files) + " does not match the certificate")
                 .contains("previous version stays in use");
 
-        write(files.keyFile(), renewed.keyPem());
+        write(keyFile(files), renewed.keyPem());
         pass();
 
         assertThat(contexts).hasSize(2);
@@ -147,16 +149,16 @@ class TlsReloaderTest {
     @Test
     @ExpectedErrors("TLS problem")
     void shouldLogAgainWhenFilesBecomeInvalidAgain() throws Exception {
-        String whole = Files.readString(files.certFile());
-        write(files.certFile(), whole.substring(0, 50));
+        String whole = Files.readString(certFile(files));
+        write(certFile(files), whole.substring(0, 50));
         pass();
-        write(files.certFile(), whole);
+        write(certFile(files), whole);
         pass();
-        Files.delete(files.certFile());
+        Files.delete(certFile(files));
         pass();
-        write(files.certFile(), whole);
+        write(certFile(files), whole);
         pass();
-        Files.delete(files.certFile());
+        Files.delete(certFile(files));
         pass();
 
         assertThat(contexts).hasSize(1);
@@ -180,25 +182,25 @@ class TlsReloaderTest {
 
     @Test
     void shouldReportPathWhenInitialLoadFails() throws Exception {
-        Files.delete(files.keyFile());
+        Files.delete(keyFile(files));
 
         assertThatThrownBy(() -> new TlsReloader(files, scheduler, executor))
                 .isInstanceOf(TlsFilesException.class)
-                .hasMessageContaining("key file " + files.keyFile() + " does not exist");
+                .hasMessageContaining("key file " + keyFile(files) + " does not exist");
     }
 
     @Test
     void shouldWarnOnceWhenOwnCertificateIsExpired() throws Exception {
         Issued expired = ca.issueExpired("member", "127.0.0.1");
-        write(files.certFile(), expired.certificatePem());
-        write(files.keyFile(), expired.keyPem());
+        write(certFile(files), expired.certificatePem());
+        write(keyFile(files), expired.keyPem());
 
         pass();
 
         assertThat(log.warnings())
                 .singleElement()
                 .asString()
-                .contains(files.certFile() + " expired at "
+                .contains(certFile(files) + " expired at "
                         + expired.certificate().getNotAfter().toInstant());
     }
 
@@ -208,7 +210,7 @@ class TlsReloaderTest {
         Path caFile = files.trustedCaFile().orElseThrow();
         Issued renewed = ca.issue("member", "127.0.0.1");
         write(caFile, "garbage");
-        renewed.write(files.certFile(), files.keyFile());
+        renewed.write(certFile(files), keyFile(files));
 
         pass();
 
@@ -229,8 +231,9 @@ class TlsReloaderTest {
     @ExpectedErrors("TLS problem")
     void shouldReloadOtherFilesWhenServerKeyIsMissing() throws Exception {
         Path crl = Files.write(directory.resolve("crl"), ca.revoke().getEncoded());
-        PeerTls all =
-                ca.mutualWithClientCertificate(directory, "all", "127.0.0.1").withCrl(crl);
+        PeerTls all = ca.mutualWithClientCertificate(directory, "all", "127.0.0.1").toBuilder()
+                .crl(crl)
+                .build();
         reloader = new TlsReloader(all, scheduler, executor);
         reloader.start();
         X509Certificate server = reloader.material().certificate();
@@ -238,8 +241,8 @@ class TlsReloaderTest {
         Issued client = ca.issueForPurpose("renewed", "127.0.0.1", false);
         TestCa added = new TestCa("added");
 
-        write(all.certFile(), ca.issue("all", "127.0.0.1").certificatePem());
-        Files.delete(all.keyFile());
+        write(certFile(all), ca.issue("all", "127.0.0.1").certificatePem());
+        Files.delete(keyFile(all));
         client.write(
                 all.clientCertificate().orElseThrow().certFile(),
                 all.clientCertificate().orElseThrow().keyFile());

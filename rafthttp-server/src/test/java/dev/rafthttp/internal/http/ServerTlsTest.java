@@ -70,7 +70,9 @@ class ServerTlsTest {
     }
 
     private int listen(TlsVersion minVersion) throws Exception {
-        PeerTls files = ca.mutual(directory, "member", "127.0.0.1").withMinVersion(minVersion);
+        PeerTls files = ca.mutual(directory, "member", "127.0.0.1").toBuilder()
+                .minVersion(minVersion)
+                .build();
         TlsReloader reloader = new TlsReloader(files, new VirtualScheduler(), Runnable::run);
         Handler handler = new Handler.Abstract() {
             @Override

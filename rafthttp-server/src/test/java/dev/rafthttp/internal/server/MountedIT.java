@@ -1,5 +1,7 @@
 package dev.rafthttp.internal.server;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -180,7 +182,7 @@ class MountedIT {
         Path list = Files.writeString(
                 directory.resolve("list.pem"),
                 TestCa.pem(ca.revoke(TlsMaterial.load(revoked).certificate())));
-        config.tls(own.withCrl(list)).streamTimeout(Duration.ofMinutes(1));
+        config.tls(own.toBuilder().crl(list).build()).streamTimeout(Duration.ofMinutes(1));
         SslContextFactory.Server tls = new SslContextFactory.Server();
         tls.setSslContext(context(own, both));
         tls.setNeedClientAuth(true);
@@ -221,7 +223,7 @@ class MountedIT {
     }
 
     private static SSLContext context(PeerTls files, Path trusted) throws IOException {
-        return TlsMaterial.load(PeerTls.mutual(files.certFile(), files.keyFile(), trusted))
+        return TlsMaterial.load(PeerTls.mutual(certFile(files), keyFile(files), trusted))
                 .newContext();
     }
 

@@ -1,5 +1,7 @@
 package dev.rafthttp.internal.server;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -116,8 +118,8 @@ class TlsReloadTest {
     }
 
     private static void copy(PeerTls from, PeerTls to) throws IOException {
-        Files.copy(from.certFile(), to.certFile(), StandardCopyOption.REPLACE_EXISTING);
-        Files.copy(from.keyFile(), to.keyFile(), StandardCopyOption.REPLACE_EXISTING);
+        Files.copy(certFile(from), certFile(to), StandardCopyOption.REPLACE_EXISTING);
+        Files.copy(keyFile(from), keyFile(to), StandardCopyOption.REPLACE_EXISTING);
         Files.copy(
                 from.trustedCaFile().orElseThrow(),
                 to.trustedCaFile().orElseThrow(),
@@ -148,7 +150,7 @@ class TlsReloadTest {
 
     @Test
     void shouldRejectPreviouslyTrustedClientAfterCaChange() throws Exception {
-        PeerTls trustsBoth = PeerTls.mutual(peer.certFile(), peer.keyFile(), directory.resolve("both.pem"));
+        PeerTls trustsBoth = PeerTls.mutual(certFile(peer), keyFile(peer), directory.resolve("both.pem"));
         Files.writeString(directory.resolve("both.pem"), ca.pem() + other.pem());
         try (Connection old = new Connection(trustsBoth)) {
             assertThat(old.probe()).isEqualTo("HTTP/1.1 200 OK");

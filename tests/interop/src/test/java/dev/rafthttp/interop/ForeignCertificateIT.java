@@ -1,5 +1,7 @@
 package dev.rafthttp.interop;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.testkit.Command;
@@ -81,7 +83,7 @@ class ForeignCertificateIT {
     private static String curl(Host host, PeerTls tls, String method, URI url) {
         List<Object> command = new ArrayList<>(host.prefix());
         command.addAll(List.of("curl", "-sS", "--noproxy", "*", "-w", "%{http_code}", "-X", method, url));
-        command.addAll(List.of("--cert", tls.certFile(), "--key", tls.keyFile()));
+        command.addAll(List.of("--cert", certFile(tls), "--key", keyFile(tls)));
         command.addAll(List.of("--cacert", tls.trustedCaFile().orElseThrow()));
         return Command.of(command).timeout(ClusterScenarios.TIMEOUT).check();
     }

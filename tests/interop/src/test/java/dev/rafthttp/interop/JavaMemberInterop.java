@@ -1,5 +1,7 @@
 package dev.rafthttp.interop;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -127,8 +129,8 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         return files == null
                 ? List.of()
                 : List.of(
-                        "--peer-cert-file=" + files.certFile(),
-                        "--peer-key-file=" + files.keyFile(),
+                        "--peer-cert-file=" + certFile(files),
+                        "--peer-key-file=" + keyFile(files),
                         "--peer-trusted-ca-file=" + files.trustedCaFile().orElseThrow(),
                         "--peer-client-cert-auth");
     }

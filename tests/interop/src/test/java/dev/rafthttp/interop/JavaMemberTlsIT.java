@@ -35,7 +35,9 @@ class JavaMemberTlsIT extends JavaMemberInterop<EmbeddedFollower> {
 
     @Override
     Optional<PeerTls> tls(String name) {
-        return Optional.of(ca.mutual(directory, "tls-" + name, "127.0.0.1").withRenewal(Duration.ofSeconds(4)));
+        return Optional.of(ca.mutual(directory, "tls-" + name, "127.0.0.1").toBuilder()
+                .renewal(Duration.ofSeconds(4))
+                .build());
     }
 
     @Override

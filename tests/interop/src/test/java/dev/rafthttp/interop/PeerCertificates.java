@@ -1,5 +1,8 @@
 package dev.rafthttp.interop;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
+
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
@@ -43,8 +46,8 @@ final class PeerCertificates {
         return ca.map(issuer -> {
                     PeerTls files = issuer.mutual(directory, process, hosts);
                     return List.of(
-                            "--peer-cert-file=" + files.certFile(),
-                            "--peer-key-file=" + files.keyFile(),
+                            "--peer-cert-file=" + certFile(files),
+                            "--peer-key-file=" + keyFile(files),
                             "--peer-trusted-ca-file=" + files.trustedCaFile().orElseThrow(),
                             "--peer-client-cert-auth");
                 })

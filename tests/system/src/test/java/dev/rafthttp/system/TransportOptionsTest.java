@@ -1,5 +1,7 @@
 package dev.rafthttp.system;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Checksums;
@@ -68,7 +70,7 @@ class TransportOptionsTest {
         return text.replace("$LAB_TLS", LAB_TLS)
                 .replace("$LAB", LAB)
                 .replace("$MUTUAL", "$CERT $CA --peer-client-cert-auth")
-                .replace("$CERT", "--peer-cert-file=" + files.certFile() + " --peer-key-file=" + files.keyFile())
+                .replace("$CERT", "--peer-cert-file=" + certFile(files) + " --peer-key-file=" + keyFile(files))
                 .replace(
                         "$CA", "--peer-trusted-ca-file=" + files.trustedCaFile().orElseThrow());
     }
@@ -124,15 +126,27 @@ class TransportOptionsTest {
     }
 
     @Test
+    void shouldRequireClientCertificatesWhenTlsListenerHasTrustedCa() {
+        assertThat(transport("$LAB_TLS $CERT $CA").requiresCertificates()).isTrue();
+        assertThat(transport("$LAB_TLS $CERT").requiresCertificates()).isFalse();
+        assertThat(transport("$LAB_TLS $CERT $CA --peer-allow-unauthenticated-clients")
+                        .tls())
+                .contains(files.toBuilder().allowUnauthenticatedClients().build());
+    }
+
+    @Test
     void shouldUseTlsOnlyForDialingWhenListenUrlIsHttp() {
         String behindProxy = "$LAB_TLS --listen-peer-urls=http://127.0.0.1:11380 $CA ";
         Path ca = files.trustedCaFile().orElseThrow();
 
         assertThat(transport(behindProxy).tls()).contains(PeerTls.trustOnly(ca));
-        assertThat(transport(behindProxy + "$CERT"))
+        assertThat(transport(behindProxy + "$CERT --peer-client-cert-auth=false"))
                 .returns(
-                        Optional.of(
-                                PeerTls.of(files.certFile(), files.keyFile()).withTrustedCa(ca)),
+                        Optional.of(PeerTls.builder()
+                                .certificate(certFile(files), keyFile(files))
+                                .trustedCa(ca)
+                                .allowUnauthenticatedClients()
+                                .build()),
                         TransportConfig::tls)
                 .returns(true, TransportConfig::isListenerPlain);
     }
@@ -143,20 +157,27 @@ class TransportOptionsTest {
         String mutual = "$LAB_TLS $MUTUAL ";
 
         assertThat(transport(mutual + "--peer-cert-allowed-cn=a,b").tls())
-                .contains(files.withAllowedPeers(AllowedPeers.ofCommonNames("a", "b")));
+                .contains(files.toBuilder()
+                        .allowedPeers(AllowedPeers.ofCommonNames("a", "b"))
+                        .build());
         assertThat(transport(mutual + "--peer-cert-allowed-hostname=b.example.org,192.0.2.1")
                         .tls())
-                .contains(files.withAllowedPeers(AllowedPeers.ofHostnames("b.example.org", "192.0.2.1")));
-        assertThat(transport(mutual + "--peer-crl-file=" + crl).tls()).contains(files.withCrl(crl));
+                .contains(files.toBuilder()
+                        .allowedPeers(AllowedPeers.ofHostnames("b.example.org", "192.0.2.1"))
+                        .build());
+        assertThat(transport(mutual + "--peer-crl-file=" + crl).tls())
+                .contains(files.toBuilder().crl(crl).build());
         PeerTls client = new TestCa("ca").mutual(directory, "client", "127.0.0.1");
-        assertThat(transport(mutual + "--peer-client-cert-file=" + client.certFile() + " --peer-client-key-file="
-                                + client.keyFile())
+        assertThat(transport(mutual + "--peer-client-cert-file=" + certFile(client) + " --peer-client-key-file="
+                                + keyFile(client))
                         .tls())
-                .contains(files.withClientCertificate(client.certFile(), client.keyFile()));
+                .contains(files.toBuilder()
+                        .clientCertificate(certFile(client), keyFile(client))
+                        .build());
         assertThat(transport(mutual + "--peer-tls-min-version=TLS1.3").tls())
-                .contains(files.withMinVersion(TlsVersion.TLS_1_3));
+                .contains(files.toBuilder().minVersion(TlsVersion.TLS_1_3).build());
         assertThat(transport(mutual + "--peer-cert-member-name=any").tls())
-                .contains(files.withBinding(MemberBinding.NONE));
+                .contains(files.toBuilder().binding(MemberBinding.NONE).build());
     }
 
     @Test

@@ -70,7 +70,7 @@ public class ApiOptions {
         if (certFile == null || keyFile == null) {
             return Optional.empty();
         }
-        PeerTls tls = PeerTls.of(certFile, keyFile);
+        PeerTls tls = PeerTls.builder().certificate(certFile, keyFile).build();
         try {
             TransportOptions.scratchBuilder().tls(tls);
         } catch (TlsFileException e) {

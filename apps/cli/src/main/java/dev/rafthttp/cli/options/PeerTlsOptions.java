@@ -14,13 +14,13 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Peer TLS options. The names match etcd's. */
+/** Peer TLS options. An option with etcd's name admits no client that etcd would reject. */
 @Section("Peer TLS")
 public final class PeerTlsOptions {
     public static final String CERT_FILE = "--peer-cert-file";
@@ -30,6 +30,7 @@ public final class PeerTlsOptions {
     private static final String CLIENT_CERT_FILE = "--peer-client-cert-file";
     private static final String CLIENT_KEY_FILE = "--peer-client-key-file";
     private static final String CLIENT_CERT_AUTH = "--peer-client-cert-auth";
+    private static final String ALLOW_UNAUTHENTICATED = "--peer-allow-unauthenticated-clients";
     private static final String ALLOWED_CN = "--peer-cert-allowed-cn";
     private static final String ALLOWED_HOSTNAME = "--peer-cert-allowed-hostname";
     private static final String MEMBER_NAME = "--peer-cert-member-name";
@@ -56,16 +57,27 @@ public final class PeerTlsOptions {
     @Option(
             names = TRUSTED_CA_FILE,
             paramLabel = "FILE",
-            description = "Path to the CA bundle (PEM) used to verify peer certificates."
-                    + " Default: the JVM's trust store.")
+            description =
+                    "Path to the CA bundle (PEM) used to verify peer certificates. An https listener then requires"
+                            + " client certificates. Default: the JVM's trust store.")
     private @Nullable Path trustedCaFile;
 
     @Option(
             names = CLIENT_CERT_AUTH,
             arity = "0..1",
             fallbackValue = "true",
-            description = "Require a client certificate from the trusted CA on incoming peer connections.")
-    private boolean clientCertAuth;
+            description = "Require a client certificate from the trusted CA on incoming peer connections."
+                    + " Default: true on an https listener with --peer-trusted-ca-file.")
+    private @Nullable Boolean clientCertAuth;
+
+    @Option(
+            names = ALLOW_UNAUTHENTICATED,
+            arity = "0..1",
+            fallbackValue = "true",
+            description =
+                    "Accept clients without a certificate despite --peer-trusted-ca-file, which then verifies only"
+                            + " the peers that are dialed. Anyone who reaches the port can act as a member.")
+    private boolean allowUnauthenticated;
 
     @Option(
             names = ALLOWED_CN,
@@ -119,19 +131,23 @@ public final class PeerTlsOptions {
     public Optional<PeerTls> settings(
             Map<String, List<URI>> listeners, List<URI> dialed, Function<MemberId, String> names) {
         checkDependencies();
-        checkListeners(listeners, dialed);
+        boolean listensWithTls = checkListeners(listeners, dialed);
+        checkClientAuthentication(listensWithTls);
         if (certFile == null && trustedCaFile == null && crlFile == null && minVersion == TlsVersion.TLS_1_2) {
             return Optional.empty();
         }
-        PeerTls tls = restrict(files(), names).withMinVersion(minVersion);
-        if (crlFile != null) {
-            tls = tls.withCrl(crlFile);
+        PeerTls.Builder builder = files().minVersion(minVersion);
+        if (trustedCaFile != null && certFile != null && (allowUnauthenticated || !listensWithTls)) {
+            builder.allowUnauthenticatedClients();
         }
-        if (clientCertFile != null && clientKeyFile != null) {
-            tls = tls.withClientCertificate(clientCertFile, clientKeyFile);
-        }
+        restrict(builder, names);
+        PeerTls tls = builder.build();
         checkFiles(tls);
         return Optional.of(tls);
+    }
+
+    private boolean hasClientCertAuthOption() {
+        return Boolean.TRUE.equals(clientCertAuth);
     }
 
     private void checkDependencies() {
@@ -140,28 +156,49 @@ public final class PeerTlsOptions {
         requires(CLIENT_CERT_FILE, clientCertFile != null, CLIENT_KEY_FILE, clientKeyFile != null);
         requires(CLIENT_KEY_FILE, clientKeyFile != null, CLIENT_CERT_FILE, clientCertFile != null);
         requires(CLIENT_CERT_FILE, clientCertFile != null, CERT_FILE, certFile != null);
-        requires(CLIENT_CERT_AUTH, clientCertAuth, CERT_FILE, certFile != null);
-        requires(CLIENT_CERT_AUTH, clientCertAuth, TRUSTED_CA_FILE, trustedCaFile != null);
-        requires(ALLOWED_CN, allowedCns != null, CLIENT_CERT_AUTH, clientCertAuth);
-        requires(ALLOWED_HOSTNAME, allowedHostnames != null, CLIENT_CERT_AUTH, clientCertAuth);
-        requires(MEMBER_NAME, memberNames != null, CLIENT_CERT_AUTH, clientCertAuth);
+        requires(CLIENT_CERT_AUTH, hasClientCertAuthOption(), CERT_FILE, certFile != null);
+        requires(CLIENT_CERT_AUTH, hasClientCertAuthOption(), TRUSTED_CA_FILE, trustedCaFile != null);
+        excludes(ALLOW_UNAUTHENTICATED, allowUnauthenticated, CLIENT_CERT_AUTH, hasClientCertAuthOption());
         excludes(ALLOWED_HOSTNAME, allowedHostnames != null, ALLOWED_CN, allowedCns != null);
     }
 
     /**
      * Checks that all listeners use the same scheme. Also rejects a certificate that would never be used, because this
      * usually means that a URL was written with http instead of https.
+     *
+     * @return whether the listeners use TLS
      */
-    private void checkListeners(Map<String, List<URI>> listeners, List<URI> dialed) {
-        boolean outboundOnly = !clientCertAuth
+    private boolean checkListeners(Map<String, List<URI>> listeners, List<URI> dialed) {
+        boolean outboundOnly = !hasClientCertAuthOption()
                 && !arePlain(dialed)
                 && listeners.values().stream().allMatch(PeerTlsOptions::arePlain);
         boolean expectsHttps = certFile != null && !outboundOnly;
-        requires(CRL_FILE, crlFile != null && expectsHttps, CLIENT_CERT_AUTH, clientCertAuth);
         String reason = expectsHttps
-                ? "scheme must be https when " + (clientCertAuth ? CLIENT_CERT_AUTH : CERT_FILE) + " is set"
+                ? "scheme must be https when " + (hasClientCertAuthOption() ? CLIENT_CERT_AUTH : CERT_FILE) + " is set"
                 : "https requires " + CERT_FILE + " and " + KEY_FILE;
         listeners.forEach((option, urls) -> checkScheme(option, urls, expectsHttps ? "https" : "http", reason));
+        return expectsHttps;
+    }
+
+    /** Rejects options that would let an operator believe that clients are checked when they are not, or the reverse. */
+    private void checkClientAuthentication(boolean listensWithTls) {
+        boolean authenticatesClients = listensWithTls && trustedCaFile != null && !allowUnauthenticated;
+        // etcd ignores this value, so a copied command line must not turn authentication off.
+        if (authenticatesClients && Boolean.FALSE.equals(clientCertAuth)) {
+            throw OptionException.because(
+                    CLIENT_CERT_AUTH,
+                    false,
+                    TRUSTED_CA_FILE + " requires client certificates, as in etcd; remove this option, or set "
+                            + ALLOW_UNAUTHENTICATED + " to accept clients without one");
+        }
+        BiConsumer<String, Boolean> requiresAuthentication = (option, isSet) -> {
+            excludes(option, isSet, ALLOW_UNAUTHENTICATED, allowUnauthenticated);
+            requires(option, isSet, listensWithTls ? TRUSTED_CA_FILE : "an https listener", authenticatesClients);
+        };
+        requiresAuthentication.accept(ALLOWED_CN, allowedCns != null);
+        requiresAuthentication.accept(ALLOWED_HOSTNAME, allowedHostnames != null);
+        requiresAuthentication.accept(MEMBER_NAME, memberNames != null);
+        requiresAuthentication.accept(CRL_FILE, crlFile != null && listensWithTls);
     }
 
     /** Throws {@link OptionException} if any URL does not use the given scheme. */
@@ -173,32 +210,35 @@ public final class PeerTlsOptions {
         }
     }
 
-    private PeerTls files() {
-        Path cert = Objects.requireNonNullElse(certFile, PeerTls.NO_FILE);
-        Path key = Objects.requireNonNullElse(keyFile, PeerTls.NO_FILE);
-        if (trustedCaFile == null) {
-            return PeerTls.of(cert, key);
+    private PeerTls.Builder files() {
+        PeerTls.Builder builder = PeerTls.builder();
+        if (certFile != null && keyFile != null) {
+            builder.certificate(certFile, keyFile);
         }
-        return clientCertAuth
-                ? PeerTls.mutual(cert, key, trustedCaFile)
-                : PeerTls.of(cert, key).withTrustedCa(trustedCaFile);
+        if (clientCertFile != null && clientKeyFile != null) {
+            builder.clientCertificate(clientCertFile, clientKeyFile);
+        }
+        if (trustedCaFile != null) {
+            builder.trustedCa(trustedCaFile);
+        }
+        if (crlFile != null) {
+            builder.crl(crlFile);
+        }
+        return builder;
     }
 
-    private PeerTls restrict(PeerTls tls, Function<MemberId, String> names) {
-        PeerTls restricted = tls;
+    private void restrict(PeerTls.Builder builder, Function<MemberId, String> names) {
         if (allowedCns != null) {
-            restricted = tls.withAllowedPeers(from(ALLOWED_CN, allowedCns, cns -> new AllowedPeers(cns, List.of())));
+            builder.allowedPeers(from(ALLOWED_CN, allowedCns, cns -> new AllowedPeers(cns, List.of())));
         } else if (allowedHostnames != null) {
-            restricted = tls.withAllowedPeers(
-                    from(ALLOWED_HOSTNAME, allowedHostnames, hosts -> new AllowedPeers(List.of(), hosts)));
+            builder.allowedPeers(from(ALLOWED_HOSTNAME, allowedHostnames, hosts -> new AllowedPeers(List.of(), hosts)));
         }
-        if (memberNames == null) {
-            return restricted;
+        if (memberNames != null) {
+            builder.binding(
+                    memberNames.equals(List.of("any"))
+                            ? MemberBinding.NONE
+                            : from(MEMBER_NAME, memberNames, templates -> MemberBinding.byName(templates, names)));
         }
-        return restricted.withBinding(
-                memberNames.equals(List.of("any"))
-                        ? MemberBinding.NONE
-                        : from(MEMBER_NAME, memberNames, templates -> MemberBinding.byName(templates, names)));
     }
 
     private static <T> T from(String option, List<String> values, Function<List<String>, T> factory) {
@@ -216,7 +256,7 @@ public final class PeerTlsOptions {
     private void checkFiles(PeerTls tls) {
         try {
             JettyRaftTransport.Builder builder = TransportOptions.scratchBuilder();
-            if (clientCertAuth) {
+            if (tls.clientCertAuth()) {
                 builder.tls(tls);
             } else {
                 builder.dialTls(tls);

@@ -1,5 +1,7 @@
 package dev.rafthttp.cli.relay;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.ClusterId;
@@ -54,7 +56,7 @@ class RelayArgumentsTest {
         }
         PeerTls files = new TestCa("ca").mutual(directory, "relay", "127.0.0.1");
         return all.replace("$MUTUAL", "$CERT $CA --peer-client-cert-auth")
-                .replace("$CERT", "--peer-cert-file=" + files.certFile() + " --peer-key-file=" + files.keyFile())
+                .replace("$CERT", "--peer-cert-file=" + certFile(files) + " --peer-key-file=" + keyFile(files))
                 .replace(
                         "$CA", "--peer-trusted-ca-file=" + files.trustedCaFile().orElseThrow());
     }

@@ -1,5 +1,7 @@
 package dev.rafthttp.cli.sidecar;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Dialect;
@@ -59,7 +61,7 @@ class SidecarArgumentsTest {
         return text.replace("$LAB_TLS", LAB_TLS)
                 .replace("$LAB", LAB)
                 .replace("$MUTUAL", "$CERT $CA --peer-client-cert-auth")
-                .replace("$CERT", "--peer-cert-file=" + files.certFile() + " --peer-key-file=" + files.keyFile())
+                .replace("$CERT", "--peer-cert-file=" + certFile(files) + " --peer-key-file=" + keyFile(files))
                 .replace(
                         "$CA", "--peer-trusted-ca-file=" + files.trustedCaFile().orElseThrow())
                 .replace("$DIR", directory.toString());
@@ -153,10 +155,13 @@ class SidecarArgumentsTest {
 
     @Test
     void shouldConfigureTlsForApi() {
-        SidecarOptions options = parse("$LAB --listen-node=https://127.0.0.1:2381 --node-cert-file=" + files.certFile()
-                + " --node-key-file=" + files.keyFile());
+        SidecarOptions options = parse("$LAB --listen-node=https://127.0.0.1:2381 --node-cert-file=" + certFile(files)
+                + " --node-key-file=" + keyFile(files));
 
-        assertThat(options.api().tls()).contains(PeerTls.of(files.certFile(), files.keyFile()));
+        assertThat(options.api().tls())
+                .contains(PeerTls.builder()
+                        .certificate(certFile(files), keyFile(files))
+                        .build());
     }
 
     @ParameterizedTest
@@ -216,13 +221,19 @@ class SidecarArgumentsTest {
             | "http://127.0.0.1:2": scheme must be https
         $LAB_TLS --peer-client-cert-auth        | --peer-client-cert-auth requires --peer-cert-file
         $LAB_TLS $CERT --peer-client-cert-auth  | --peer-client-cert-auth requires --peer-trusted-ca-file
-        $LAB_TLS $CERT --peer-cert-allowed-cn=a | --peer-cert-allowed-cn requires --peer-client-cert-auth
+        $LAB_TLS $CERT --peer-cert-allowed-cn=a | --peer-cert-allowed-cn requires --peer-trusted-ca-file
+        $LAB_TLS $CERT $CA --peer-client-cert-auth=false | or set --peer-allow-unauthenticated-clients
+        $LAB_TLS $MUTUAL --peer-allow-unauthenticated-clients | cannot be combined with --peer-client-cert-auth
+        $LAB_TLS $CERT $CA --peer-allow-unauthenticated-clients --peer-crl-file=a \
+            | --peer-crl-file cannot be combined with --peer-allow-unauthenticated-clients
+        $LAB_TLS $CERT $CA --listen-peer-urls=http://127.0.0.1:1 --peer-cert-allowed-cn=a \
+            | --peer-cert-allowed-cn requires an https listener
         $LAB_TLS $CERT --peer-client-cert-file=a | --peer-client-cert-file requires --peer-client-key-file
         $LAB_TLS $CERT --peer-client-key-file=a | --peer-client-key-file requires --peer-client-cert-file
         $LAB_TLS $CERT --peer-client-cert-file=a --peer-client-key-file=b \
             | --peer-client-cert-file: client certificate file a does not exist
-        $LAB_TLS $CERT --peer-crl-file=a        | --peer-crl-file requires --peer-client-cert-auth
-        $LAB_TLS $CERT --peer-cert-member-name={id} | --peer-cert-member-name requires --peer-client-cert-auth
+        $LAB_TLS $CERT --peer-crl-file=a        | --peer-crl-file requires --peer-trusted-ca-file
+        $LAB_TLS $CERT --peer-cert-member-name={id} | --peer-cert-member-name requires --peer-trusted-ca-file
         $LAB_TLS $MUTUAL --peer-cert-allowed-cn=a,,b \
             | --peer-cert-allowed-cn: allowed CNs and host names must not be empty
         $LAB_TLS $MUTUAL --peer-cert-allowed-cn=, | --peer-cert-allowed-cn
@@ -242,9 +253,9 @@ class SidecarArgumentsTest {
 
     @Test
     void shouldReportKeyOptionWhenKeyDoesNotMatchCertificate() {
-        Path otherKey = new TestCa("ca").mutual(directory, "other", "127.0.0.1").keyFile();
+        Path otherKey = keyFile(new TestCa("ca").mutual(directory, "other", "127.0.0.1"));
 
-        assertThat(error("$LAB_TLS --peer-cert-file=" + files.certFile() + " --peer-key-file=" + otherKey))
+        assertThat(error("$LAB_TLS --peer-cert-file=" + certFile(files) + " --peer-key-file=" + otherKey))
                 .startsWith("--peer-key-file: key file " + otherKey + " does not match the certificate");
     }
 

@@ -293,8 +293,10 @@ public final class MemberListClient implements AutoCloseable {
     }
 
     private HttpClient start(ClientKey key) {
-        Optional<TlsReloader> files =
-                tls.map(given -> reloader(key.isBound() ? given : given.withBinding(MemberBinding.NONE)));
+        Optional<TlsReloader> files = tls.map(given -> reloader(
+                key.isBound()
+                        ? given
+                        : given.toBuilder().binding(MemberBinding.NONE).build()));
         HttpClient http = threads.newHttpClient(ClientTls.transport(files), TIMEOUT, key.forwardProxy());
         LifeCycle.start(http);
         files.ifPresent(TlsReloader::start);

@@ -58,7 +58,9 @@ public record Topology(
     public Topology withMemberNames(Function<MemberId, String> names) {
         Optional<PeerTls> named = tls.map(files -> files.binding().templates().isEmpty()
                 ? files
-                : files.withBinding(MemberBinding.byName(files.binding().templates(), names)));
+                : files.toBuilder()
+                        .binding(MemberBinding.byName(files.binding().templates(), names))
+                        .build());
         return new Topology(cluster, local, listenUplink, named, paths, areListenersPlain, forwardProxy);
     }
 

@@ -1,5 +1,7 @@
 package dev.rafthttp.admin.http;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -48,7 +50,10 @@ class ApiTlsTest {
     @BeforeEach
     void start() throws IOException {
         PeerTls issued = ca.mutual(directory, "node", "127.0.0.1");
-        files = PeerTls.of(issued.certFile(), issued.keyFile()).withMinVersion(TlsVersion.TLS_1_3);
+        files = PeerTls.builder()
+                .certificate(certFile(issued), keyFile(issued))
+                .minVersion(TlsVersion.TLS_1_3)
+                .build();
         Path token = Files.writeString(directory.resolve("token"), SECRET.orElseThrow());
         server = new ApiServer(
                 url, Optional.of(TokenFile.read(token)), Optional.of(files), new Handler.Abstract.NonBlocking() {
@@ -103,9 +108,9 @@ class ApiTlsTest {
 
     @Test
     void shouldReportProblemWhenCertificateDoesNotAllowServerAuthentication() {
-        assertThat(server.tlsStatus().expiry()).containsOnlyKeys(files.certFile());
+        assertThat(server.tlsStatus().expiry()).containsOnlyKeys(certFile(files));
 
-        ca.issueForPurpose("node", "127.0.0.1", false).write(files.certFile(), files.keyFile());
+        ca.issueForPurpose("node", "127.0.0.1", false).write(certFile(files), keyFile(files));
 
         await().untilAsserted(() -> assertThat(server.tlsStatus().problems())
                 .singleElement()

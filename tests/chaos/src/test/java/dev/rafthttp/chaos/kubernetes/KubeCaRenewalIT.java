@@ -114,7 +114,7 @@ class KubeCaRenewalIT {
                     file("RAFTHTTP_PEER_TRUSTED_CA_FILE"));
             JettyRaftTransport.Builder builder = JettyRaftTransport.builder(id, new ClusterId(1))
                     .listen(url.getHost(), url.getPort())
-                    .tls(tls.withRenewal(Duration.ofSeconds(1)));
+                    .tls(tls.toBuilder().renewal(Duration.ofSeconds(1)).build());
             pods.stream().filter(pod -> !pod.equals(this)).forEach(pod -> builder.peer(pod.id, pod.url.toString()));
             transport = builder.build(envelope -> RaftCallback.ACCEPTED);
             transport.start();

@@ -1,5 +1,8 @@
 package dev.rafthttp.system.matrix;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
+
 import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
@@ -231,11 +234,16 @@ final class Member implements RaftCallback, AutoCloseable {
         }
         PeerTls chosen = isMutual
                 ? files
-                : PeerTls.of(files.certFile(), files.keyFile())
-                        .withTrustedCa(files.trustedCaFile().orElseThrow());
+                : PeerTls.builder()
+                        .certificate(certFile(files), keyFile(files))
+                        .trustedCa(files.trustedCaFile().orElseThrow())
+                        .allowUnauthenticatedClients()
+                        .build();
         if (row.has(Keys.SEPARATE_CLIENT_CERTIFICATE)) {
-            PeerTls.ClientCertificate client = files.clientCertificate().orElseThrow();
-            chosen = chosen.withClientCertificate(client.certFile(), client.keyFile());
+            PeerTls.CertificateFiles client = files.clientCertificate().orElseThrow();
+            chosen = chosen.toBuilder()
+                    .clientCertificate(client.certFile(), client.keyFile())
+                    .build();
         }
         return listensWithTls() ? builder.tls(chosen) : builder.dialTls(chosen);
     }

@@ -1,5 +1,7 @@
 package dev.rafthttp.system.security;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
@@ -10,6 +12,7 @@ import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.ListenAddresses;
 import dev.rafthttp.cli.sidecar.SidecarArguments;
 import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.ToNode;
@@ -22,6 +25,11 @@ import dev.rafthttp.testkit.SidecarLauncher;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -76,12 +84,26 @@ class EnableTlsIT extends SidecarFixture {
                         members.stream().filter(other -> !other.equals(member)).toList());
                 member.start(step, dialect);
                 assertConnected(members);
+                if (step == Step.LISTEN_TLS) {
+                    assertThat(probeWithoutCertificate(member)).isEqualTo(200);
+                }
             }
         }
 
         for (Member member : members) {
             assertThatIOException().isThrownBy(() -> get(URI.create(member.url("http") + "/raft/probing")));
+            assertThatIOException().isThrownBy(() -> probeWithoutCertificate(member));
         }
+    }
+
+    private int probeWithoutCertificate(Member member) throws Exception {
+        Path trusted = Files.writeString(directory.resolve("ca.pem"), ca.pem());
+        HttpClient client = HttpClient.newBuilder()
+                .sslContext(TlsMaterial.load(PeerTls.trustOnly(trusted)).newContext())
+                .build();
+        HttpRequest probe = HttpRequest.newBuilder(URI.create(member.url("https") + "/raft/probing"))
+                .build();
+        return client.send(probe, BodyHandlers.discarding()).statusCode();
     }
 
     /** Asserts that both streams deliver in both directions between all given members. Resends, as Raft would. */
@@ -150,12 +172,12 @@ class EnableTlsIT extends SidecarFixture {
             }
             if (step != Step.PLAIN) {
                 PeerTls files = ca.mutual(directory, id + "-" + step, "127.0.0.1");
-                arguments.add("--peer-cert-file=" + files.certFile());
-                arguments.add("--peer-key-file=" + files.keyFile());
+                arguments.add("--peer-cert-file=" + certFile(files));
+                arguments.add("--peer-key-file=" + keyFile(files));
                 arguments.add("--peer-trusted-ca-file=" + files.trustedCaFile().orElseThrow());
             }
-            if (step == Step.TLS_ONLY) {
-                arguments.add("--peer-client-cert-auth");
+            if (step == Step.LISTEN_TLS) {
+                arguments.add("--peer-allow-unauthenticated-clients");
             }
             SidecarOptions options = Parser.parse(arguments);
             sidecar = EnableTlsIT.this.start(options);

@@ -1,5 +1,7 @@
 package dev.rafthttp.system.security;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static dev.rafthttp.relay.fixture.Relays.A;
 import static dev.rafthttp.relay.fixture.Relays.B;
 import static dev.rafthttp.relay.fixture.Relays.C;
@@ -138,9 +140,11 @@ class SecuritySettingsIT {
         Path crl = Files.writeString(
                 directory.resolve("crl.pem"),
                 TestCa.pem(ca.revoke(TlsMaterial.load(revoked).certificate())));
-        strict = own.withCrl(crl)
-                .withAllowedPeers(AllowedPeers.ofCommonNames("own", "valid", "revoked", "foreign", "elsewhere"))
-                .withMinVersion(TlsVersion.TLS_1_3);
+        strict = own.toBuilder()
+                .crl(crl)
+                .allowedPeers(AllowedPeers.ofCommonNames("own", "valid", "revoked", "foreign", "elsewhere"))
+                .minVersion(TlsVersion.TLS_1_3)
+                .build();
         lax = context(own, both);
         contexts.put(Client.VALID, context(valid, both));
         contexts.put(
@@ -153,7 +157,7 @@ class SecuritySettingsIT {
     }
 
     private static SSLContext context(PeerTls files, Path trusted) throws IOException {
-        return TlsMaterial.load(files.withTrustedCa(trusted)).newContext();
+        return TlsMaterial.load(files.toBuilder().trustedCa(trusted).build()).newContext();
     }
 
     @AfterAll
@@ -242,12 +246,17 @@ class SecuritySettingsIT {
 
     @Test
     void shouldRejectUnenforceableSettings() {
-        PeerTls serverOnly = PeerTls.of(own.certFile(), own.keyFile());
+        PeerTls serverOnly =
+                PeerTls.builder().certificate(certFile(own), keyFile(own)).build();
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(A, Relays.CLUSTER);
 
-        assertThatThrownBy(() -> builder.tls(serverOnly.withCrl(strict.crlFile().orElseThrow())))
+        assertThatThrownBy(() -> builder.tls(serverOnly.toBuilder()
+                        .crl(strict.crlFile().orElseThrow())
+                        .build()))
                 .hasMessageContaining("requires client certificate authentication");
-        assertThatThrownBy(() -> builder.tls(serverOnly.withBinding(MemberBinding.byName("CN={id}"))))
+        assertThatThrownBy(() -> builder.tls(serverOnly.toBuilder()
+                        .binding(MemberBinding.byName("CN={id}"))
+                        .build()))
                 .hasMessageContaining("requires client certificate authentication");
         assertThatThrownBy(() -> builder.dialTls(own))
                 .hasMessageContaining("cannot require client certificates with dialTls");
@@ -301,7 +310,11 @@ class SecuritySettingsIT {
             case CONTEXT_MOUNTED -> mount(member().sslContext(context, true), Optional.of(context));
             case MOUNTED_WITHOUT_TLS -> mount(member().tls(strict), Optional.empty());
             case SERVER_TLS_MOUNTED_WITHOUT_TLS ->
-                mount(member().tls(PeerTls.of(own.certFile(), own.keyFile())), Optional.empty());
+                mount(
+                        member().tls(PeerTls.builder()
+                                .certificate(certFile(own), keyFile(own))
+                                .build()),
+                        Optional.empty());
             case CONTEXT_MOUNTED_WITHOUT_TLS -> mount(member().sslContext(context, true), Optional.empty());
             case CONTEXT_MOUNTED_ON_LAX_SERVER -> mount(member().sslContext(context, true), Optional.of(lax));
         };

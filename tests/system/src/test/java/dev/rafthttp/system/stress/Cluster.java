@@ -1,5 +1,7 @@
 package dev.rafthttp.system.stress;
 
+import static dev.rafthttp.fixture.TestCa.certFile;
+import static dev.rafthttp.fixture.TestCa.keyFile;
 import static java.util.stream.Collectors.joining;
 
 import dev.rafthttp.ClusterId;
@@ -89,8 +91,8 @@ final class Cluster implements AutoCloseable {
             arguments.add("--peer-compression=zstd");
         }
         tls.ifPresent(files -> arguments.addAll(List.of(
-                "--peer-cert-file=" + files.certFile(),
-                "--peer-key-file=" + files.keyFile(),
+                "--peer-cert-file=" + certFile(files),
+                "--peer-key-file=" + keyFile(files),
                 "--peer-trusted-ca-file=" + files.trustedCaFile().orElseThrow(),
                 "--peer-client-cert-auth")));
         return arguments;
