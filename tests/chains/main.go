@@ -89,9 +89,9 @@ func (g *generator) chain() chain {
 		if g.oneIn(30) {
 			ca.name = issuer.name // self-issued, as in a key rollover
 		}
-		g.issue(g.caTemplate(), ca, issuer)
+		g.issue(g.caTemplate(level), ca, issuer)
 		if g.oneIn(6) {
-			g.issue(g.caTemplate(), ca, issuer)
+			g.issue(g.caTemplate(level), ca, issuer)
 		}
 	}
 	member := &identity{name: "a member", key: pick(g, g.keys[maxCAs]...)}
@@ -130,7 +130,7 @@ func (g *generator) distribute(cas []*identity) (trusted, presented []*x509.Cert
 	return trusted, presented
 }
 
-func (g *generator) caTemplate() *x509.Certificate {
+func (g *generator) caTemplate(level int) *x509.Certificate {
 	t := &x509.Certificate{BasicConstraintsValid: true, IsCA: !g.oneIn(60), MaxPathLen: -1}
 	t.KeyUsage = pick(g, x509.KeyUsageCertSign, x509.KeyUsageCertSign|x509.KeyUsageDigitalSignature, 0)
 	if g.oneIn(60) {
@@ -141,7 +141,8 @@ func (g *generator) caTemplate() *x509.Certificate {
 		t.MaxPathLenZero = t.MaxPathLen == 0
 	}
 	t.ExtKeyUsage = g.extendedKeyUsage(8)
-	if g.oneIn(25) {
+	// If only one of two copies of a root has a name, Go 1.26 loops until its limit on signatures, and misses valid paths.
+	if level > 0 && g.oneIn(20) {
 		t.DNSNames = []string{pick(g, "ca.corp.example", "ca.other.example")}
 	}
 	if g.oneIn(2) {
@@ -258,6 +259,11 @@ func features(leaf *x509.Certificate, trusted, intermediates []*x509.Certificate
 			constrained[string(ca.RawSubjectPublicKeyInfo)] = true
 			add("intermediate with IP ranges", len(ca.PermittedIPRanges)+len(ca.ExcludedIPRanges) > 0)
 		}
+	}
+	for _, ca := range slices.Concat(trusted, intermediates) {
+		add("CA with several certificates", slices.ContainsFunc(slices.Concat(trusted, intermediates), func(other *x509.Certificate) bool {
+			return !ca.Equal(other) && slices.Equal(ca.RawSubjectPublicKeyInfo, other.RawSubjectPublicKeyInfo)
+		}))
 	}
 	add("several constrained intermediates", len(constrained) > 1)
 	for _, ca := range trusted {
