@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.http;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.rafthttp.internal.util.FallbackExecutor;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -109,9 +110,9 @@ public final class UnauthenticatedExecutor {
         }
     }
 
-    /** @param pool must accept all tasks while a connector is running */
+    /** @param pool may stop while tasks are queued, which then run on a {@linkplain FallbackExecutor fallback} */
     public UnauthenticatedExecutor(Executor pool) {
-        this.pool = pool;
+        this.pool = FallbackExecutor.of(pool);
         this.lifecycle = new LimitedExecutor(pool, 1);
     }
 

@@ -6,12 +6,19 @@ import static dev.rafthttp.internal.http.UnauthenticatedExecutor.ROUND_ROBIN_INT
 import static dev.rafthttp.internal.http.UnauthenticatedExecutor.THREADS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.internal.http.UnauthenticatedExecutor.Client;
 import dev.rafthttp.testkit.ManualExecutor;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.Stream;
+import org.eclipse.jetty.util.component.LifeCycle;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -44,6 +51,49 @@ class UnauthenticatedExecutorTest {
         pool.runAll();
 
         assertThat(served).containsExactly("a3", "b2", "a2", "b1", "a1");
+    }
+
+    /** Two tasks are running, one waits in the pool's queue, and the rest wait for their turn. */
+    @Test
+    void shouldRunQueuedTasksWithoutErrorWhenPoolStops() throws Exception {
+        QueuedThreadPool stopping = new QueuedThreadPool(THREADS);
+        stopping.setReservedThreads(0);
+        stopping.start();
+        UnauthenticatedExecutor turns = new UnauthenticatedExecutor(stopping);
+        CountDownLatch running = new CountDownLatch(THREADS);
+        CountDownLatch released = new CountDownLatch(11);
+        CompletableFuture<Void> proceed = new CompletableFuture<>();
+        for (int i = 0; i < THREADS; i++) {
+            turns.newClient(unknown(1))
+                    .execute(
+                            () -> {
+                                running.countDown();
+                                proceed.join();
+                            },
+                            false);
+        }
+        running.await();
+        turns.lifecycle().execute(released::countDown);
+        for (int i = 0; i < 10; i++) {
+            turns.newClient(unknown(2)).execute(released::countDown, false);
+        }
+
+        CompletableFuture<Void> stopped =
+                CompletableFuture.runAsync(() -> LifeCycle.stop(stopping), task -> new Thread(task).start());
+        await().until(() -> isRejecting(stopping));
+        proceed.complete(null);
+
+        stopped.join();
+        await().until(() -> released.getCount() == 0);
+    }
+
+    private static boolean isRejecting(Executor pool) {
+        try {
+            pool.execute(() -> {});
+            return false;
+        } catch (RejectedExecutionException expected) {
+            return true;
+        }
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar.session;
 
+import dev.rafthttp.internal.util.FallbackExecutor;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.util.thread.Scheduler;
@@ -16,6 +17,6 @@ public record SessionThreads(Executor pool, Executor disk, Scheduler scheduler) 
     private static final int DISK_THREADS = 8;
 
     public SessionThreads(Executor pool, Scheduler scheduler) {
-        this(pool, new LimitedExecutor(pool, DISK_THREADS), scheduler);
+        this(FallbackExecutor.of(pool), new LimitedExecutor(pool, DISK_THREADS), scheduler);
     }
 }

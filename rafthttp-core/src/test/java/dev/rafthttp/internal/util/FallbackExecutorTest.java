@@ -1,29 +1,27 @@
-package dev.rafthttp.internal.jetty;
+package dev.rafthttp.internal.util;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 
-class TransportThreadsTest {
+class FallbackExecutorTest {
     @Test
     @ExpectedErrors("a bug")
     void shouldLogFailuresButNotRejectionsAfterPoolHasStopped() {
         Executor stopped = task -> {
             throw new RejectedExecutionException("stopped");
         };
-        TransportThreads threads = new TransportThreads(stopped, "spare", new OwnThreads());
+        Executor threads = new FallbackExecutor(stopped, Runnable::run);
 
-        try (LogLines log = LogLines.of(TransportThreads.class)) {
+        try (LogLines log = LogLines.of(FallbackExecutor.class)) {
             threads.execute(() -> stopped.execute(() -> {}));
             threads.execute(() -> {
                 throw new IllegalStateException("a bug");
             });
-            CompletableFuture.runAsync(() -> {}, threads).join();
 
             assertThat(log.all())
                     .extracting(event -> event.getThrowableProxy().getMessage())
