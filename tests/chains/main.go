@@ -96,10 +96,13 @@ func (g *generator) chain() chain {
 	}
 	member := &identity{name: "a member", key: pick(g, g.keys[maxCAs]...)}
 	if g.oneIn(8) {
-		member.name = pick(g, "member", "n.corp.example", "n.other.example")
+		member.name = pick(g, "member", "1", "n.corp.example", "n.other.example")
 	}
 	leaf := g.issue(g.leafTemplate(), member, cas[len(cas)-1])
 	trusted, intermediates := g.distribute(cas)
+	if g.oneIn(50) {
+		trusted = append(trusted, leaf)
+	}
 
 	presented := append([]*x509.Certificate{leaf}, intermediates...)
 	return chain{
@@ -248,7 +251,7 @@ func features(leaf *x509.Certificate, trusted, intermediates []*x509.Certificate
 	constrained := map[string]bool{}
 	for _, ca := range slices.Concat(trusted, intermediates) {
 		hasDomains := len(ca.PermittedDNSDomains)+len(ca.ExcludedDNSDomains) > 0
-		add("constrained common name", hasDomains && len(leaf.DNSNames) == 0 && !strings.Contains(leaf.Subject.CommonName, " "))
+		add("constrained common name", hasDomains && len(leaf.DNSNames) == 0 && !strings.ContainsAny(leaf.Subject.CommonName, " 1"))
 		for _, uri := range leaf.URIs {
 			add("permitted subdomain", isSubdomain(uri.Hostname(), ca.PermittedURIDomains))
 		}

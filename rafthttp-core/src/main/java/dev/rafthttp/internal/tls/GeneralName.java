@@ -36,8 +36,15 @@ record GeneralName(int tag, String text) {
     private static final Pattern URI_HOST =
             Pattern.compile("[^:/?#]*:?//(?:[^/?#]*@)?([^/?#:@\\[]+)(?::\\d*)?(?:[/?#].*)?");
 
-    /** The common names that the JDK treats as DNS names. */
-    private static final Pattern HOST_NAME = Pattern.compile("(?!.*\\.[.-]|.*\\.$)[A-Za-z0-9][A-Za-z0-9.-]*");
+    /**
+     * The common names that count as DNS names: host names, and domains with a wildcard or an underscore, which the JDK
+     * does not constrain although they can identify a member. Digits and dots alone are an address or an ID.
+     */
+    private static final Pattern HOST_NAME =
+            Pattern.compile("(?![0-9.]+$|.*\\.[.-]|.*\\.$)([A-Za-z0-9][A-Za-z0-9-]*|(\\*|\\w[\\w-]*)\\.[\\w.-]+)");
+
+    /** The first 12 bytes of an IPv4 address in IPv6 form. */
+    private static final String IPV4_MAPPED = "\0".repeat(10) + "\377\377";
 
     static GeneralName of(Der encoded) {
         return new GeneralName(encoded.tag(), new String(encoded.content(), ISO_8859_1));
@@ -58,13 +65,13 @@ record GeneralName(int tag, String text) {
         List<GeneralName> names = new ArrayList<>(alternatives(leaf));
         if (names.stream().noneMatch(name -> name.tag == DNS)) {
             CertificateNames.commonName(leaf)
-                    .filter(name -> HOST_NAME.matcher(name).matches() && !CertificateNames.isAddress(name))
+                    .filter(HOST_NAME.asMatchPredicate())
                     .ifPresent(name -> names.add(new GeneralName(DNS, name)));
         }
         return names;
     }
 
-    /** Returns whether this name obeys a CA's constraints. A malformed name obeys none, whatever their types. */
+    /** Returns whether this name obeys a CA's constraints. A name without a valid domain obeys none, whatever their types. */
     boolean obeys(List<GeneralName> permitted, List<GeneralName> excluded) {
         if (tag != EMAIL && tag != DNS && tag != URI && tag != IP) {
             return true;
@@ -73,6 +80,10 @@ record GeneralName(int tag, String text) {
                 ? Optional.of(this::isInRange)
                 : domain().map(domain -> subtree -> isInDomain(domain, subtree));
         List<GeneralName> permittedOfType = ofSameType(permitted);
+        if (tag == IP && text.startsWith(IPV4_MAPPED) && !permittedOfType.isEmpty()) {
+            // It identifies the IPv4 host, so an IPv6 range must not permit it.
+            return false;
+        }
         return isWithin.isPresent()
                 && (permittedOfType.isEmpty() || permittedOfType.stream().anyMatch(isWithin.get()))
                 && ofSameType(excluded).stream().noneMatch(isWithin.get().or(this::wildcardCovers));

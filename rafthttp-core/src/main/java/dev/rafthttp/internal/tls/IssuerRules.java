@@ -62,7 +62,7 @@ final class IssuerRules {
         if (violation.isPresent()) {
             throw rejection(path, violation.get());
         }
-        if (!NameConstraints.permit(root, path.get(0))) {
+        if (!NameConstraints.jdkPermits(root, path.get(0))) {
             throw rejection(path, "whose name constraints it violates");
         }
     }

@@ -75,9 +75,9 @@ final class NameConstraints {
     }
 
     /** Returns whether a CA has no name constraints, or the leaf obeys them as the JDK reads them. */
-    static boolean permit(X509Certificate ca, X509Certificate leaf) throws CertificateException {
+    static boolean jdkPermits(X509Certificate ca, X509Certificate leaf) throws CertificateException {
         Optional<NameConstraints> constraints = of(ca);
-        return constraints.isEmpty() || constraints.get().permitsNames(leaf);
+        return constraints.isEmpty() || constraints.get().jdkPermits(leaf);
     }
 
     /**
@@ -136,7 +136,7 @@ final class NameConstraints {
         }
     }
 
-    private boolean permitsNames(X509Certificate leaf) throws CertificateException {
+    private boolean jdkPermits(X509Certificate leaf) throws CertificateException {
         return otherNames.match(leaf) && addresses(leaf).stream().allMatch(this::permits);
     }
 
@@ -151,7 +151,7 @@ final class NameConstraints {
     /** Without an address among the leaf's names, the JDK matches its common name, which is a different matter. */
     private boolean isMisjudged(X509Certificate leaf) throws CertificateException {
         try {
-            return !addresses(leaf).isEmpty() && allNames.match(leaf) != permitsNames(leaf);
+            return !addresses(leaf).isEmpty() && allNames.match(leaf) != jdkPermits(leaf);
         } catch (IndexOutOfBoundsException otherFamily) {
             return true;
         }

@@ -172,6 +172,10 @@ final class PeerTrust extends X509ExtendedTrustManager {
 
     private void checkPath(List<X509Certificate> path, boolean isServer, Validation validation)
             throws CertificateException {
+        // The JDK skips this check for a leaf that is itself trusted.
+        if (!Certificates.allowsAuthentication(path.get(0), isServer)) {
+            throw failedValidation(path, "its extended key usage lacks " + Certificates.usageName(isServer), null);
+        }
         // Check this first, because open connections tolerate an expiry, which must not hide a violation.
         List<X509Certificate> toRoot = checkIssuers(path, isServer);
         // The JDK does not check the validity period of the anchor.
@@ -231,7 +235,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
      *
      * @param dialing the engine that may require a host name, if this is an outbound handshake
      */
-    private static Validation ignoringKeyUsage(boolean isServer, @Nullable SSLEngine dialing, Validation strict) {
+    private static Validation ignoringKeyUsage(@Nullable SSLEngine dialing, Validation strict) {
         return (jdk, path) -> {
             X509Certificate leaf = path[0];
             boolean[] usage = leaf.getKeyUsage();
@@ -240,9 +244,6 @@ final class PeerTrust extends X509ExtendedTrustManager {
                 return;
             }
             validateBelowAnchor(List.of(path));
-            if (!Certificates.allowsAuthentication(leaf, isServer)) {
-                throw new CertificateException("its extended key usage lacks " + Certificates.usageName(isServer));
-            }
             if (dialing != null) {
                 String hostCheck = dialing.getSSLParameters().getEndpointIdentificationAlgorithm();
                 if (hostCheck != null
@@ -296,7 +297,8 @@ final class PeerTrust extends X509ExtendedTrustManager {
         return failedValidation(path, "the JDK cannot process its names or the name constraints of its CAs", failure);
     }
 
-    private static CertificateException failedValidation(List<X509Certificate> path, String reason, Exception cause) {
+    private static CertificateException failedValidation(
+            List<X509Certificate> path, String reason, @Nullable Exception cause) {
         return new CertificateException(
                 "certificate for " + CertificateNames.describe(path.get(0)) + " failed validation: " + reason, cause);
     }
@@ -304,10 +306,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        check(
-                chain,
-                false,
-                ignoringKeyUsage(false, null, (jdk, path) -> jdk.checkClientTrusted(path, authType, engine)));
+        check(chain, false, ignoringKeyUsage(null, (jdk, path) -> jdk.checkClientTrusted(path, authType, engine)));
     }
 
     @Override
@@ -318,16 +317,13 @@ final class PeerTrust extends X509ExtendedTrustManager {
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        check(chain, false, ignoringKeyUsage(false, null, (jdk, path) -> jdk.checkClientTrusted(path, authType)));
+        check(chain, false, ignoringKeyUsage(null, (jdk, path) -> jdk.checkClientTrusted(path, authType)));
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        check(
-                chain,
-                true,
-                ignoringKeyUsage(true, engine, (jdk, path) -> jdk.checkServerTrusted(path, authType, engine)));
+        check(chain, true, ignoringKeyUsage(engine, (jdk, path) -> jdk.checkServerTrusted(path, authType, engine)));
     }
 
     @Override
@@ -338,7 +334,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        check(chain, true, ignoringKeyUsage(true, null, (jdk, path) -> jdk.checkServerTrusted(path, authType)));
+        check(chain, true, ignoringKeyUsage(null, (jdk, path) -> jdk.checkServerTrusted(path, authType)));
     }
 
     /**

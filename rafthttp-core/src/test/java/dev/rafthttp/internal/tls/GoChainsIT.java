@@ -59,7 +59,9 @@ class GoChainsIT {
         }
 
         boolean explains(Chain chain, String rejection) {
-            return chain.features.contains(feature) && reason.matcher(rejection).find();
+            // If every path fails, the error describes only one, which may be a path that Go rejects too.
+            return chain.features.contains(feature)
+                    && (reason.matcher(rejection).find() || chain.features.contains("CA with several certificates"));
         }
     }
 

@@ -75,6 +75,34 @@ class IssuerRulesTest {
         assertThat(verdict).contains(isAccepted ? ACCEPTED : "whose name constraints do not permit");
     }
 
+    @ParameterizedTest
+    @CsvSource({"n.corp.example, true", "1, true", "etcd_1, true", "*.other.example, false", "n_1.other.example, false"
+    })
+    void shouldConstrainCommonNameWhenItCanStandForHost(String commonName, boolean isAccepted) {
+        String verdict = verdict(
+                team.draft(commonName).named("IP:127.0.0.1").sign(),
+                root.draft(team).permitting("DNS:corp.example").sign());
+
+        assertThat(verdict).contains(isAccepted ? ACCEPTED : "whose name constraints do not permit");
+    }
+
+    @Test
+    void shouldRejectMappedAddressWhenOnlyIpv6RangeContainsIt() {
+        trusted = List.of(root.constrainAddresses(root, "::/0", "10.0.0.0/8"));
+
+        assertThat(verdict(root.draft("a peer").named("IP:::ffff:b00:1").sign()))
+                .contains("do not permit 11.0.0.1");
+    }
+
+    @Test
+    void shouldApplyPurposeWhenLeafIsItselfTrusted() {
+        X509Certificate pinned =
+                root.issueForPurpose("a peer", "127.0.0.1", true).certificate();
+        trusted = List.of(pinned);
+
+        assertThat(verdict(pinned)).contains(isServer ? ACCEPTED : "lacks clientAuth");
+    }
+
     @Test
     void shouldRejectChainWhenNameOfIntermediateViolatesConstraintsOfRoot() {
         trusted = List.of(root.draft(root).permitting("DNS:corp.example").sign());

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Option;
 
 /** Peer TLS options. An option with etcd's name admits no client that etcd would reject. */
@@ -190,6 +191,10 @@ public final class PeerTlsOptions {
                     false,
                     TRUSTED_CA_FILE + " requires client certificates, as in etcd; remove this option, or set "
                             + ALLOW_UNAUTHENTICATED + " to accept clients without one");
+        }
+        if (listensWithTls && allowUnauthenticated) {
+            LoggerFactory.getLogger(PeerTlsOptions.class)
+                    .warn("{} is set, so anyone who reaches the peer port can act as a member", ALLOW_UNAUTHENTICATED);
         }
         BiConsumer<String, Boolean> requiresAuthentication = (option, isSet) -> {
             excludes(option, isSet, ALLOW_UNAUTHENTICATED, allowUnauthenticated);
