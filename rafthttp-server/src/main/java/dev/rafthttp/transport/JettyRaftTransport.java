@@ -85,7 +85,11 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
 
     /**
      * Adds the transport's servlets to the application's server, at {@code /raft} and below. They respond with status
-     * 503 until {@link #start}. Their streams end when the server begins a graceful stop.
+     * 503 until {@link #start}. Prefer {@link Builder#listen}: here, requests that wait for Raft can occupy the threads
+     * that a returning peer needs.
+     *
+     * <p>During a graceful stop, the streams end when they are the server's last requests. That needs a {@code
+     * GracefulHandler} or {@code StatisticsHandler} around the context; without one, they end when the stop begins.
      *
      * <p>The application's server must limit connections itself, and this method logs a warning to that effect. Its
      * connector performs the TLS handshake, and must request client certificates if they are required. The transport
@@ -98,6 +102,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
      *
      * @param context a context at the root path. The server's idle timeout must exceed {@link Builder#streamTimeout},
      *     and filters on these paths must support asynchronous requests
+     * @throws IllegalArgumentException if the context has another path
      * @throws IllegalStateException if {@link Builder#accessLimits} changes a limit other than the minimum body rate
      */
     void mountOn(ServletContextHandler context);

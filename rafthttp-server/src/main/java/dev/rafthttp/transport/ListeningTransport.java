@@ -142,6 +142,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
 
     @Override
     public void mountOn(ServletContextHandler context) {
+        checkRoot(context);
         if (needsOwnServer(runtime.environment().config().access())) {
             throw new IllegalStateException("cannot enforce connection limits in the application's server;"
                     + " set limits on its connectors instead");
@@ -158,8 +159,17 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
 
     @Override
     public void mountEtcdPathsOn(ServletContextHandler context) {
+        checkRoot(context);
         servlets.addEtcdPathsTo(context);
         usage.onMount(Dialect.ETCD);
+    }
+
+    private static void checkRoot(ServletContextHandler context) {
+        String path = context.getContextPath();
+        if (path != null && !path.equals("/")) {
+            throw new IllegalArgumentException("cannot mount the transport on the context at " + path
+                    + ": peers request /raft, so use the root context, or call listen() instead");
+        }
     }
 
     /**

@@ -292,7 +292,8 @@ public final class ConnectionLimiter implements Connection.Listener {
         }
     }
 
-    static EndPoint outermost(EndPoint endPoint) {
+    /** Returns the socket below any TLS layer. */
+    public static EndPoint outermost(EndPoint endPoint) {
         EndPoint outer = endPoint;
         while (outer instanceof EndPoint.Wrapper wrapper) {
             outer = wrapper.unwrap();

@@ -26,6 +26,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.eclipse.jetty.ee11.servlet.ServletContextRequest;
 import org.eclipse.jetty.server.ConnectionMetaData;
+import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,7 @@ final class ServletStreamRequest implements StreamRequest {
     private final ServletContextRequest core;
     private final AsyncContext exchange;
     private final ConnectionMetaData connection;
+    private final Handler servlets;
     private final Runnable aborter;
     private final CompletableFuture<Void> completed = new CompletableFuture<>();
     private final AtomicBoolean responded = new AtomicBoolean();
@@ -68,6 +70,7 @@ final class ServletStreamRequest implements StreamRequest {
         this.core = ServletContextRequest.getServletContextRequest(request);
         this.exchange = Exchanges.open(request);
         this.connection = core.getConnectionMetaData();
+        this.servlets = core.getServletContextHandler().getServletHandler();
         this.aborter = Exchanges.aborter(exchange);
         Request.addCompletionListener(core, failure -> completed.complete(null));
     }
@@ -168,7 +171,7 @@ final class ServletStreamRequest implements StreamRequest {
     /** Closes the accepted stream when it may no longer stay open. */
     private void supervise(Consumer<Throwable> close) {
         certificates.closeWhenUntrusted(peer, connection, completed, close);
-        HostServer.closeOnShutdown(connection.getConnector(), environment.scheduler(), completed, close);
+        HostServer.supervise(connection, servlets, environment.scheduler(), completed, close);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterId;
@@ -28,7 +29,6 @@ import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.eclipse.jetty.server.AbstractConnector;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Server;
-import org.eclipse.jetty.server.handler.GracefulHandler;
 import org.eclipse.jetty.server.handler.gzip.GzipHandler;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -89,21 +89,29 @@ class HostServerTest {
         }
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void shouldEndStreamWhenConnectorShutsDown(Dialect dialect) throws Exception {
-        GracefulHandler requests = new GracefulHandler(context);
-        Request stream = dialect == Dialect.PUSH
+    @Test
+    void shouldRejectContextThatIsNotRoot() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> transport.mountOn(new ServletContextHandler("/app")))
+                .withMessageContainingAll("/app", "root context");
+    }
+
+    private static Request stream(Dialect dialect) {
+        return dialect == Dialect.PUSH
                 ? Request.stream(StreamType.MESSAGE).without("Expect")
                 : Request.pull(StreamType.MESSAGE);
-        try (RawConnection peer = start(dialect, requests)) {
-            assertThat(peer.send(stream.bytes()).status()).isEqualTo(200);
+    }
 
-            // Spring Boot does only this, and then waits for the requests. Jetty would also close idle connections.
+    @ParameterizedTest
+    @EnumSource
+    void shouldEndStreamAtShutdownWhenServerDoesNotCountRequests(Dialect dialect) throws Exception {
+        try (RawConnection peer = start(dialect, context)) {
+            assertThat(peer.send(stream(dialect).bytes()).status()).isEqualTo(200);
+
             ((AbstractConnector) jetty.getConnectors()[0]).setShutdownIdleTimeout(Timeouts.LONG.toMillis());
             jetty.getConnectors()[0].shutdown();
 
-            await().until(() -> requests.getCurrentRequestCount() == 0);
+            await().until(() -> jetty.getConnectors()[0].getConnectedEndPoints().isEmpty());
         }
     }
 
