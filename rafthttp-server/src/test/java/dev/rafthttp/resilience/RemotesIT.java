@@ -8,11 +8,13 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneFailure;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.SocketServer;
 import dev.rafthttp.tls.PeerTls;
@@ -112,6 +114,29 @@ class RemotesIT {
         });
         assertThat(received).isEmpty();
         assertThat(follower.status().peers()).isEmpty();
+    }
+
+    @Test
+    void shouldCorrectGuessedDialectWhenRemoteRequestsStream() {
+        JettyRaftTransport follower = start(member(ONE));
+        JettyRaftTransport leader = start(member(TWO));
+        // In etcd's dialect, a member without a node posts its messages, but requests no streams.
+        Internals.of(leader).peers().replaceNode(null);
+        leader.addPeer(ONE, follower.urls(), Dialect.ETCD);
+        leader.send(heartbeat(TWO, ONE, Envelope.NO_GROUP));
+        await().until(() -> hasReceived(TWO, Envelope.NO_GROUP));
+        assertThat(follower.status().peers()).extracting(PeerStatus::dialect).containsExactly(Dialect.PUSH);
+
+        Internals.of(leader).peers().replaceNode(envelope -> {
+            received.add(envelope);
+            return RaftCallback.ACCEPTED;
+        });
+
+        await().until(() -> {
+            follower.send(heartbeat(ONE, TWO, Envelope.NO_GROUP));
+            return hasReceived(ONE, Envelope.NO_GROUP);
+        });
+        assertThat(follower.status().peers()).extracting(PeerStatus::dialect).containsExactly(Dialect.ETCD);
     }
 
     @ParameterizedTest

@@ -4,6 +4,7 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
@@ -27,6 +28,9 @@ import org.eclipse.jetty.client.HttpClient;
 /** Holds a peer and its outbound components: stream dialers, poster, snapshot sender and prober. Thread-safe. */
 final class PeerConnections {
 
+    /** Whether this is a remote that has only posted so far. Guarded by the {@link PeerTable}. */
+    boolean isDialectGuessed;
+
     private final Poster poster;
     private final Peer peer;
     private final Dialers dialers;
@@ -48,7 +52,7 @@ final class PeerConnections {
 
     PeerConnections(
             PeerEnvironment environment,
-            HttpClient http,
+            AnyHostClient http,
             RequestHeaders headers,
             SnapshotRateLimiter snapshotRateLimiter,
             MemberId id,

@@ -341,17 +341,42 @@ final class PeerTable implements PeerRegistry {
     }
 
     @Override
-    public boolean introduced(MemberId id, List<URI> urls, Dialect dialect) {
+    public boolean registerRemote(MemberId id, List<URI> urls, Dialect dialect, boolean isGuess) {
+        if (!isGuess) {
+            correctGuess(id, urls, dialect);
+        }
         if (mayIntroduce(id) && isAllowed(id, urls)) {
-            addIntroduced(id, urls, dialect);
+            addIntroduced(id, urls, dialect, isGuess);
         }
         synchronized (this) {
             return !introduced.contains(id) || require(id).urls().urls().equals(urls);
         }
     }
 
+    /** Confirms the guessed dialect of a remote, or else removes the remote, so that it can be added again. */
+    private void correctGuess(MemberId id, List<URI> urls, Dialect dialect) {
+        PeerConnections wrong;
+        synchronized (this) {
+            wrong = peers.get(id);
+            if (wrong == null
+                    || !wrong.isDialectGuessed
+                    || !introduced.contains(id)
+                    || !wrong.peer().urls().urls().equals(urls)) {
+                return;
+            }
+            wrong.isDialectGuessed = false;
+            if (wrong.peer().dialect() == dialect) {
+                return;
+            }
+            peers.remove(id);
+            introduced.remove(id);
+        }
+        wrong.close();
+        LOG.info("remote {} has requested a stream in the {} dialect; adding it again", id, dialect);
+    }
+
     @Override
-    public void advertised(Peer peer, List<URI> urls) {
+    public void recordAdvertisedUrls(Peer peer, List<URI> urls) {
         if (!urls.isEmpty() && (urls.stream().anyMatch(peer.urls().urls()::contains) || isAllowed(peer.id(), urls))) {
             peer.urls().advertised(urls);
         }
@@ -373,8 +398,9 @@ final class PeerTable implements PeerRegistry {
         }
     }
 
-    private void addIntroduced(MemberId id, List<URI> urls, Dialect dialect) {
+    private void addIntroduced(MemberId id, List<URI> urls, Dialect dialect, boolean isGuess) {
         PeerConnections added = connect(id, urls, dialect, true);
+        added.isDialectGuessed = isGuess;
         Insertion insertion;
         synchronized (this) {
             if (!mayIntroduce(id)) {

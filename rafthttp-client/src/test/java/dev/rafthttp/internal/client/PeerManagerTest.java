@@ -360,8 +360,8 @@ class PeerManagerTest {
     void shouldNotAddRemovedPeerAsRemote() {
         manager.removePeer(OTHER);
 
-        manager.peers().introduced(REMOTE, List.of(NOWHERE), Dialect.PUSH);
-        manager.peers().introduced(OTHER, List.of(NOWHERE), Dialect.PUSH);
+        manager.peers().registerRemote(REMOTE, List.of(NOWHERE), Dialect.PUSH, false);
+        manager.peers().registerRemote(OTHER, List.of(NOWHERE), Dialect.PUSH, false);
 
         assertThat(manager.status().peers()).extracting(PeerStatus::id).containsExactly(REMOTE);
     }
@@ -371,7 +371,7 @@ class PeerManagerTest {
         manager.setPeers(Map.of(REMOTE, List.of(NOWHERE), OTHER, List.of(NOWHERE)));
         manager.setPeers(Map.of(REMOTE, List.of(NOWHERE)));
 
-        manager.peers().introduced(OTHER, List.of(NOWHERE), Dialect.PUSH);
+        manager.peers().registerRemote(OTHER, List.of(NOWHERE), Dialect.PUSH, false);
 
         assertThat(manager.status().peers())
                 .extracting(PeerStatus::id, PeerStatus::remote)
@@ -384,11 +384,12 @@ class PeerManagerTest {
         configure(config().remotes((id, urls) -> policyCalls.add(List.of(id, urls)) && id.equals(REMOTE), 16));
 
         manager.peers()
-                .introduced(
+                .registerRemote(
                         REMOTE,
                         List.of(URI.create("http://10.0.0.2:2380"), URI.create("http://10.0.0.3:2380")),
-                        Dialect.PUSH);
-        manager.peers().introduced(OTHER, List.of(URI.create("http://10.0.0.4:2380")), Dialect.PUSH);
+                        Dialect.PUSH,
+                        false);
+        manager.peers().registerRemote(OTHER, List.of(URI.create("http://10.0.0.4:2380")), Dialect.PUSH, false);
 
         List<URI> urls = List.of(URI.create("http://10.0.0.2:2380"), URI.create("http://10.0.0.3:2380"));
         assertThat(policyCalls)
@@ -406,8 +407,8 @@ class PeerManagerTest {
         configure(config().remotes((id, urls) -> policyCalls.add(id), 16));
         manager.addPeer(REMOTE, List.of(NOWHERE));
 
-        manager.peers().introduced(REMOTE, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
-        manager.peers().introduced(LOCAL, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
+        manager.peers().registerRemote(REMOTE, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
+        manager.peers().registerRemote(LOCAL, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
 
         assertThat(policyCalls).isEmpty();
         assertThat(manager.status().peers()).hasSize(1);
@@ -419,7 +420,8 @@ class PeerManagerTest {
         manager.addRemote(OTHER, List.of(NOWHERE));
 
         for (long id = 1; id <= 10; id++) {
-            manager.peers().introduced(new MemberId(id), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
+            manager.peers()
+                    .registerRemote(new MemberId(id), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
         }
 
         assertThat(manager.status().peers()).hasSize(3);
@@ -428,14 +430,19 @@ class PeerManagerTest {
     @Test
     void shouldFreeRemoteSlotWhenRemoteIsRemovedOrPromoted() {
         configure(config().remotes((id, urls) -> true, 2));
-        manager.peers().introduced(new MemberId(1), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
-        manager.peers().introduced(new MemberId(2), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
+        manager.peers()
+                .registerRemote(new MemberId(1), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
+        manager.peers()
+                .registerRemote(new MemberId(2), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
 
         manager.removePeer(new MemberId(1));
         manager.addPeer(new MemberId(2), List.of(NOWHERE));
-        manager.peers().introduced(new MemberId(3), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
-        manager.peers().introduced(new MemberId(4), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
-        manager.peers().introduced(new MemberId(5), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
+        manager.peers()
+                .registerRemote(new MemberId(3), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
+        manager.peers()
+                .registerRemote(new MemberId(4), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
+        manager.peers()
+                .registerRemote(new MemberId(5), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
 
         assertThat(manager.status().peers())
                 .extracting(status -> status.id().value())
@@ -451,7 +458,7 @@ class PeerManagerTest {
                                 .join(),
                         16));
 
-        manager.peers().introduced(REMOTE, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
+        manager.peers().registerRemote(REMOTE, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
 
         assertThat(manager.peers().find(REMOTE)).isPresent();
     }
@@ -544,7 +551,7 @@ class PeerManagerTest {
         manager.close();
         manager.addPeer(OTHER, List.of(NOWHERE));
         manager.addRemote(OTHER, List.of(NOWHERE));
-        manager.peers().introduced(OTHER, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
+        manager.peers().registerRemote(OTHER, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
         manager.removePeer(REMOTE);
 
         assertThat(manager.status().peers()).isEmpty();

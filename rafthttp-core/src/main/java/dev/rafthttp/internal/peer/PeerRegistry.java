@@ -16,19 +16,20 @@ public interface PeerRegistry {
     List<Peer> all();
 
     /**
-     * Adds an unknown sender as a remote, if the remote policy and the limit on remotes allow it. Does nothing for a
-     * known member.
+     * Adds an unknown sender as a remote, if the remote policy and the limit on remotes allow it. Replaces a remote
+     * whose dialect was guessed wrongly, and does nothing for any other known member.
      *
      * @param urls valid URLs that the sender advertises
+     * @param isGuess whether the request was a post, which looks the same in both dialects
      * @return false if a remote with this ID was already added with different URLs and has not expired
      */
-    boolean introduced(MemberId id, List<URI> urls, Dialect dialect);
+    boolean registerRemote(MemberId id, List<URI> urls, Dialect dialect, boolean isGuess);
 
     /**
      * Records the valid URLs that a peer advertises. If the remote policy allows these URLs, they are used as a
      * fallback in case the peer has moved.
      */
-    default void advertised(Peer peer, List<URI> urls) {}
+    default void recordAdvertisedUrls(Peer peer, List<URI> urls) {}
 
     /** Returns the URLs that this member advertises; possibly none. */
     List<URI> advertisedUrls();

@@ -106,7 +106,7 @@ class CallbackChainTest {
         }
 
         @Override
-        public boolean introduced(MemberId id, List<URI> urls, Dialect dialect) {
+        public boolean registerRemote(MemberId id, List<URI> urls, Dialect dialect, boolean isGuess) {
             return true;
         }
 

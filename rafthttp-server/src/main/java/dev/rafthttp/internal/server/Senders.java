@@ -67,7 +67,7 @@ final class Senders {
         Peer peer = knownSender(id, request);
         checkAddressedHere(request);
         if (dialect == Dialect.PUSH && peer.dialect() == Dialect.PUSH) {
-            registry.advertised(peer, advertisedUrls(id, request));
+            registry.recordAdvertisedUrls(peer, advertisedUrls(id, request));
         }
         return peer;
     }
@@ -194,7 +194,7 @@ final class Senders {
         certificates.checkMember(id, urls, request);
         Dialect guessed = request.getHeader(Protocol.INCARNATION) == null ? Dialect.ETCD : config.peerDialect();
         Dialect dialect = config.checksums() == Checksums.ON ? Dialect.PUSH : requestDialect.orElse(guessed);
-        if (!registry.introduced(id, urls, dialect)) {
+        if (!registry.registerRemote(id, urls, dialect, requestDialect.isEmpty())) {
             throw new RejectedException(
                     RejectionReason.SENDER_NOT_FOUND, "remote " + id + " is already registered with different URLs");
         }

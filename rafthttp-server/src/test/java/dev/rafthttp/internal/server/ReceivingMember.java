@@ -231,7 +231,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     }
 
     @Override
-    public boolean introduced(MemberId id, List<URI> urls, Dialect dialect) {
+    public boolean registerRemote(MemberId id, List<URI> urls, Dialect dialect, boolean isGuess) {
         introduced.put(id, urls.stream().map(URI::toString).collect(Collectors.joining(",")));
         if (joining) {
             addPeer(id);
