@@ -41,6 +41,11 @@ final class AbortableRequest {
         }
     }
 
+    /** Returns whether the request is waiting for a connection. With TLS, it has one before the handshake. */
+    boolean isConnecting() {
+        return request.getConnection() == null && request.getAbortCause() == null;
+    }
+
     Request request() {
         return request;
     }

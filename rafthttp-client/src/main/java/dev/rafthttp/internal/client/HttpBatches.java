@@ -53,6 +53,8 @@ final class HttpBatches implements BatchSender.Transport {
     /** The peer incarnation that accepted the stream, or null if the stream has not been accepted yet. */
     private volatile @Nullable Incarnation reader;
 
+    private volatile @Nullable AbortableRequest first;
+
     HttpBatches(
             HttpClient http,
             RequestHeaders headers,
@@ -109,8 +111,17 @@ final class HttpBatches implements BatchSender.Transport {
                                 "acknowledgement lists more than " + Acknowledgement.MAX_DROPPED_GROUPS + " groups"));
                     }
                 }));
+        if (batch.position() == Batch.Position.FIRST) {
+            first = request;
+        }
         request.send(result -> onComplete(batch, result, text, ByteBuffer.wrap(groups.toByteArray()), outcome));
         return () -> request.abort(new PeerUnreachableException("stream closed"));
+    }
+
+    @Override
+    public boolean isConnecting() {
+        AbortableRequest request = first;
+        return request != null && request.isConnecting();
     }
 
     private boolean isAccepted(Response response) {

@@ -3,6 +3,7 @@ package dev.rafthttp.internal.client;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.common.DialedStream;
@@ -17,13 +18,12 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.http.HttpScheme;
 import org.eclipse.jetty.http.HttpStatus;
 import org.jspecify.annotations.Nullable;
 
 /** Dials one peer's streams using Jetty's client. Thread-safe. */
-record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeaders headers, Peer peer)
+record HttpConnector(PeerEnvironment environment, AnyHostClient http, RequestHeaders headers, Peer peer)
         implements Connector {
 
     @Override
@@ -48,6 +48,11 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
     @Override
     public @Nullable Certificates certificates(URI url) {
         return ClientTls.certificates(http, url, peer.id());
+    }
+
+    @Override
+    public void restartConnects() {
+        http.restartConnects(peer.id());
     }
 
     @Override

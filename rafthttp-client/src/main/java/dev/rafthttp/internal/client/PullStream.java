@@ -109,6 +109,11 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
     }
 
     @Override
+    public boolean isConnecting() {
+        return request.isConnecting();
+    }
+
+    @Override
     public void dialTimedOut(long timeoutMillis) {
         if (!granted && !ended.get()) {
             close(new PeerUnreachableException(

@@ -134,6 +134,11 @@ final class PushStream implements DialedStream, StreamSink {
     }
 
     @Override
+    public boolean isConnecting() {
+        return request.isConnecting();
+    }
+
+    @Override
     public void dialTimedOut(long timeoutMillis) {
         if (attached == null && !ended.get()) {
             close(new PeerUnreachableException(

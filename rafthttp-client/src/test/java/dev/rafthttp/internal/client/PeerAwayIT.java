@@ -8,6 +8,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
 import dev.rafthttp.testkit.FreeUrls;
@@ -16,6 +17,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
 import org.eclipse.jetty.client.transport.HttpDestination;
 import org.junit.jupiter.api.Test;
 
@@ -33,7 +35,7 @@ class PeerAwayIT {
 
     @Test
     void shouldLogOnceDuringLongOutage() throws Exception {
-        HttpClient http = new HttpClient();
+        AnyHostClient http = new AnyHostClient(new HttpClientTransportOverHTTP());
         http.start();
         try (LogLines log = LogLines.named("dev.rafthttp")) {
             PeerConnections peer = new PeerConnections(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.fixture.PeerFixture;
+import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.testkit.ExpectedErrors;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Request;
+import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
@@ -42,14 +44,15 @@ class RequestFailureTest {
         return new Prober(environment, http, peer, () -> false);
     }
 
-    private HttpClient throwing(Throwable failure) {
+    private AnyHostClient throwing(Throwable failure) {
         return new ThrowingClient(failure);
     }
 
-    private final class ThrowingClient extends HttpClient {
+    private final class ThrowingClient extends AnyHostClient {
         private final Throwable failure;
 
         ThrowingClient(Throwable failure) {
+            super(new HttpClientTransportOverHTTP());
             this.failure = failure;
         }
 

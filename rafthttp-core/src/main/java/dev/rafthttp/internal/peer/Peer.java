@@ -117,15 +117,26 @@ public final class Peer {
         this.mailbox = new Mailbox(environment.writeScheduler()::executeUrgent);
         this.bulk = new Mailbox(environment.writeScheduler()::executeBulk);
 
-        RestartDetector restarts = new RestartDetector(() -> identity().incarnation());
+        RestartDetector restarts = new RestartDetector(
+                () -> identity().incarnation(),
+                environment.scheduler(),
+                config.timers().unreachableTimeout());
         this.pipeline = new Pipeline(config, environment.scheduler(), bulk, poster, this.urls, events);
         this.msgApp = new StreamWriter(StreamType.MSGAPP, dialect, environment, bulk, events);
         this.message = new StreamWriter(StreamType.MESSAGE, dialect, environment, mailbox, events);
 
-        this.streams = new PeerStreams(environment, dialect, events, mailbox, msgApp, message, pipeline, restarts);
+        this.streams = new PeerStreams(
+                environment,
+                dialect,
+                events,
+                mailbox,
+                msgApp,
+                message,
+                reader -> identity().incarnationAnnounced(reader),
+                restarts);
         this.posts = new PostReceiver(environment, events, streams.inbox());
         var duplicates = new DuplicateMemberDetector(streams::hasStreamDialedByPeer, streams::isPeerPushing);
-        this.identity = new PeerIdentity(pipeline, restarts, duplicates);
+        this.identity = new PeerIdentity(pipeline, bulk, restarts, duplicates);
         this.dialTarget =
                 new DialTarget(id, dialect, this.urls, events, mailbox, msgApp, message, restarts, duplicates);
         this.watchdog = new Watchdog(environment, this, mailbox);

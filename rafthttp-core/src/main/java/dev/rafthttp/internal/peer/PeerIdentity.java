@@ -6,6 +6,7 @@ import dev.rafthttp.internal.peer.common.RestartDetector;
 import dev.rafthttp.internal.peer.receive.DuplicateMemberDetector;
 import dev.rafthttp.internal.peer.receive.StreamOrigin;
 import dev.rafthttp.internal.peer.send.Pipeline;
+import dev.rafthttp.internal.util.Mailbox;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -17,24 +18,40 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerIdentity {
     private final Pipeline pipeline;
+    private final Mailbox bulk;
     private final RestartDetector restarts;
     private final DuplicateMemberDetector duplicates;
     private final Set<Runnable> certificateChecks = ConcurrentHashMap.newKeySet();
 
-    PeerIdentity(Pipeline pipeline, RestartDetector restarts, DuplicateMemberDetector duplicates) {
+    /** Written in the pipeline's mailbox, so that no post that was queued for one incarnation is addressed to the next. */
+    private volatile @Nullable Incarnation incarnation;
+
+    /** @param bulk the pipeline's mailbox */
+    PeerIdentity(Pipeline pipeline, Mailbox bulk, RestartDetector restarts, DuplicateMemberDetector duplicates) {
         this.pipeline = pipeline;
+        this.bulk = bulk;
         this.restarts = restarts;
         this.duplicates = duplicates;
     }
 
     /** Returns the peer's last known incarnation, to which posts are addressed, or null if it is unknown. */
     public @Nullable Incarnation incarnation() {
-        return pipeline.addressee();
+        return incarnation;
     }
 
     /** Records the incarnation that the peer stated, or null if the peer states none or is not running. */
-    public void incarnationAnnounced(@Nullable Incarnation incarnation) {
-        pipeline.address(incarnation);
+    public void incarnationAnnounced(@Nullable Incarnation next) {
+        bulk.execute(() -> {
+            Incarnation previous = incarnation;
+            // A slow response may state an incarnation that has since been replaced.
+            if (next != null && next.precedes(previous)) {
+                return;
+            }
+            incarnation = next;
+            if (previous != null && !previous.equals(next)) {
+                pipeline.peerRestarted();
+            }
+        });
     }
 
     /** Records the incarnation that sent an authenticated request, or null if it states none, as with etcd. */

@@ -9,6 +9,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.peer.common.DialedStream;
 import dev.rafthttp.internal.peer.common.Extensions;
+import dev.rafthttp.internal.peer.common.Incarnation;
 import dev.rafthttp.internal.peer.common.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.common.PeerEvents;
@@ -24,7 +25,6 @@ import dev.rafthttp.internal.peer.receive.RequestId;
 import dev.rafthttp.internal.peer.receive.StreamReceiver;
 import dev.rafthttp.internal.peer.send.BlockSink;
 import dev.rafthttp.internal.peer.send.OutboundStream;
-import dev.rafthttp.internal.peer.send.Pipeline;
 import dev.rafthttp.internal.peer.send.StreamWriter;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Mailbox;
@@ -35,6 +35,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,7 +52,7 @@ public final class PeerStreams {
 
     private final StreamWriter msgApp;
     private final StreamWriter message;
-    private final Pipeline pipeline;
+    private final Consumer<@Nullable Incarnation> onReader;
 
     private final Inbox inbox;
     private final InboundLane inboundMsgApp;
@@ -60,6 +61,7 @@ public final class PeerStreams {
     private final AtomicReference<@Nullable StreamLimits> ownLimits = new AtomicReference<>();
     private volatile StreamLimits peerLimits = StreamLimits.UNSTATED;
 
+    /** @param onReader receives the incarnation that has requested an outbound stream */
     PeerStreams(
             PeerEnvironment environment,
             Dialect dialect,
@@ -67,7 +69,7 @@ public final class PeerStreams {
             Mailbox mailbox,
             StreamWriter msgApp,
             StreamWriter message,
-            Pipeline pipeline,
+            Consumer<@Nullable Incarnation> onReader,
             RestartDetector restarts) {
         this.environment = environment;
         this.dialect = dialect;
@@ -75,7 +77,7 @@ public final class PeerStreams {
         this.mailbox = mailbox;
         this.msgApp = msgApp;
         this.message = message;
-        this.pipeline = pipeline;
+        this.onReader = onReader;
         this.inbox = new Inbox(events.peer(), environment, events, restarts, this::backlogFull);
         this.inboundMsgApp = new InboundLane(StreamType.MSGAPP, environment, mailbox, inbox, events, this::ownLimits);
         this.inboundMessage = new InboundLane(StreamType.MESSAGE, environment, mailbox, inbox, events, this::ownLimits);
@@ -102,7 +104,7 @@ public final class PeerStreams {
      */
     public OutboundStream attach(StreamType type, StreamSink sink, boolean acknowledged) {
         // A restarted peer may request its streams before it has responded to anything.
-        pipeline.address(sink.reader());
+        onReader.accept(sink.reader());
         return attach(type, sink, acknowledged, Extensions.NONE, null);
     }
 

@@ -215,6 +215,13 @@ final class Checker {
                         () -> describe(number) + " was lost without a fault: " + sent.get(number).link.peer));
     }
 
+    /** Verifies that no message numbered from {@code from} up to but excluding {@code to} was delivered. */
+    void requireNotArrived(int from, int to) {
+        IntStream.range(from, to)
+                .forEach(number -> world.require(
+                        sent.get(number).missing.get() > 0, () -> describe(number) + " has outlived its addressee"));
+    }
+
     private String describe(int number) {
         Sent original = sent.get(number);
         return LogText.typeIn(original.group, original.message.getType()) + " number " + number + " from member "

@@ -79,6 +79,9 @@ final class Network {
     /** Batch posts that were started during a partition. Their streams are broken but have not timed out yet. */
     private final List<Socket> silencedPosts = new ArrayList<>();
 
+    /** The dials whose SYN was lost, and which wait to retransmit it. */
+    private final List<Dial> connecting = new ArrayList<>();
+
     private long extraLatency;
     private boolean losesPosts;
     private boolean hasGroups;
@@ -144,10 +147,12 @@ final class Network {
         sockets().forEach(this::silenceIfIsolated);
     }
 
+    private boolean isPartitioned(MemberId one, MemberId other) {
+        return world.now() < partitionEnd && (one.value() == isolated || other.value() == isolated);
+    }
+
     private void silenceIfIsolated(Socket socket) {
-        if (world.now() < partitionEnd
-                && (socket.owner.id.value() == isolated
-                        || socket.other().owner.id.value() == isolated)) {
+        if (isPartitioned(socket.owner.id, socket.other().owner.id)) {
             socket.silence();
             socket.other().silence();
         }
@@ -241,6 +246,17 @@ final class Network {
             }
 
             @Override
+            public void restartConnects() {
+                for (Dial dial : List.copyOf(connecting)) {
+                    if (dial.peer.equals(peer)) {
+                        checker.saw("hanging dial restarted");
+                        dial.retransmission.cancel();
+                        dial.open();
+                    }
+                }
+            }
+
+            @Override
             public void probe(URI url, long timeoutNanos, Consumer<OptionalLong> result) {
                 long roundTrip = 2 * extraLatency + World.MILLIS;
                 boolean isUp = members.apply(peer.id()).isRunning();
@@ -306,6 +322,7 @@ final class Network {
         final Listener listener;
         final boolean isStandby;
         private @Nullable Socket socket;
+        private Cancellable retransmission = Cancellable.NONE;
         boolean granted;
 
         /** Closes the stream that is attached to the local {@link Peer}. Null until the stream is open. */
@@ -328,6 +345,28 @@ final class Network {
 
         @Override
         public void open() {
+            // A process that starts later may have another address, which this connect would never reach.
+            Member addressed = members.apply(peer.id());
+            sendSyn(world.chance(2) ? addressed : null, World.SECONDS);
+        }
+
+        private void sendSyn(@Nullable Member addressed, long retransmitNanos) {
+            connecting.remove(this);
+            if (isPartitioned(client.id, peer.id())
+                    || (addressed != null && !addressed.equals(members.apply(peer.id())))) {
+                connecting.add(this);
+                retransmission = client.host.schedule(() -> sendSyn(addressed, 2 * retransmitNanos), retransmitNanos);
+            } else {
+                sendRequest();
+            }
+        }
+
+        @Override
+        public boolean isConnecting() {
+            return connecting.contains(this);
+        }
+
+        private void sendRequest() {
             socket = connect(client, peer.id(), far -> {
                 if (peer.dialect() == Dialect.PUSH && proxyOf(peer.id()) == Proxy.BUFFERING) {
                     return;
@@ -367,7 +406,12 @@ final class Network {
 
         @Override
         public void close(Throwable cause) {
-            near().close(cause);
+            if (connecting.remove(this)) {
+                retransmission.cancel();
+                client.host.execute(() -> listener.rejected(new PeerUnreachableException("not connected: " + cause)));
+            } else if (socket != null) {
+                socket.close(cause);
+            }
         }
     }
 
@@ -458,7 +502,7 @@ final class Network {
 
         @Override
         public boolean mayBeBlockedByProxy() {
-            return !granted;
+            return !granted && !isConnecting();
         }
 
         @Override

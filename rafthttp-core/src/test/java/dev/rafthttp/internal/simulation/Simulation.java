@@ -11,6 +11,7 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.TestMessages;
@@ -93,6 +94,11 @@ final class Simulation {
         return run(seed, Simulation::overWan);
     }
 
+    /** Runs a scenario in which a member is silent for so long that the dials to it hang, and then returns. */
+    static Result runOutage(long seed) {
+        return run(seed, Simulation::outage);
+    }
+
     private static Result run(long seed, Consumer<Simulation> scenario) {
         Simulation simulation = new Simulation(seed);
         RUNNING.set(simulation.world);
@@ -173,6 +179,50 @@ final class Simulation {
                 !member.unreachable.isEmpty(),
                 () -> "member " + member.id + " got no unreachable report within 2 s plus four round trips of "
                         + roundTrip / World.MILLIS + " ms"));
+        world.failIfViolated();
+    }
+
+    private void outage() {
+        hasDefaultTimeouts = true;
+        start(2);
+        Link link = members.get(0).links().get(0);
+        if (link.peer.dialect() != Dialect.PUSH) {
+            // In etcd's dialect, the returning member dials the streams that carry the responses.
+            return;
+        }
+        pass(World.SECONDS);
+        Member away = members.get(1);
+        long down = 15 * World.SECONDS + world.random.nextLong(10 * World.SECONDS);
+        boolean restarts = world.chance(2);
+        if (world.chance(2)) {
+            // The streams time out just before the member returns, so messages are waiting for the first dial.
+            down = 5_400 * World.MILLIS + world.random.nextLong(500 * World.MILLIS);
+        }
+        if (restarts) {
+            restart(away, down, true);
+        } else {
+            network.isolate(away, down);
+        }
+        int duringOutage = checker.nextNumber();
+        for (long end = world.now() + down; world.now() < end; pass(Math.min(100 * World.MILLIS, end - world.now()))) {
+            link.send(checker.newMessage(link, Checker.Sender.RAFT, 100), true);
+        }
+
+        for (int millis = 0; !link.peer.streams().isReceiving(StreamType.MESSAGE); millis++) {
+            world.require(millis < 10_000, () -> "the returning member has opened no stream");
+            world.failIfViolated();
+            pass(World.MILLIS);
+        }
+        int responses = checker.nextNumber();
+        for (int i = 0; i < 5; i++) {
+            link.send(checker.newMessage(link, Checker.Sender.RAFT, 100), true);
+        }
+        pass(50 * World.MILLIS);
+
+        checker.requireArrived(responses);
+        if (restarts) {
+            checker.requireNotArrived(duringOutage, responses);
+        }
         world.failIfViolated();
     }
 
@@ -384,10 +434,14 @@ final class Simulation {
     }
 
     private void restart(Member member, long downNanos) {
+        restart(member, downNanos, world.chance(2));
+    }
+
+    private void restart(Member member, long downNanos, boolean isSilent) {
         if (!member.isRunning()) {
             return;
         }
-        if (world.chance(2)) {
+        if (isSilent) {
             // Simulate a machine failure, in which the peers are not notified that their connections are gone.
             network.isolate(member, downNanos);
         }

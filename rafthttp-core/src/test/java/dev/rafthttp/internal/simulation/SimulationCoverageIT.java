@@ -40,6 +40,7 @@ class SimulationCoverageIT {
                         "backpressure",
                         "batches",
                         "standby",
+                        "hanging dial restarted",
                         "repeated request",
                         "request for a previous process",
                         "quiet",
@@ -75,6 +76,11 @@ class SimulationCoverageIT {
                         "snapshot: single post");
         assertThat(RetryReason.values())
                 .allSatisfy(reason -> assertThat(seen).contains("snapshot retried: " + reason.label()));
+    }
+
+    @Test
+    void shouldReachMemberAtOnceWhenItReturnsFromOutage() {
+        LongStream.range(0, 5 * SEEDS).forEach(Simulation::runOutage);
     }
 
     @Test

@@ -28,6 +28,11 @@ class SimulationTest {
     }
 
     @Test
+    void shouldReachMemberAtOnceWhenItReturnsFromOutage() {
+        LongStream.range(0, SEEDS).map(Seed::or).distinct().forEach(Simulation::runOutage);
+    }
+
+    @Test
     void shouldBeDeterministicForSameSeed() {
         long fingerprint = Simulation.run(1).fingerprint();
 

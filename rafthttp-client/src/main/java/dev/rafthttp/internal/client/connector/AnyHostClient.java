@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.client.connector;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.net.UrlHost;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -9,7 +10,6 @@ import org.eclipse.jetty.client.Connection;
 import org.eclipse.jetty.client.Destination;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.HttpClientTransport;
-import org.eclipse.jetty.client.Origin;
 import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.http.HttpCookieStore;
@@ -88,16 +88,34 @@ public class AnyHostClient extends HttpClient {
         PeerConnectionPool.closeOnRelease(response.getRequest().getConnection());
     }
 
+    /**
+     * Closes the sockets to a member that are still connecting, and starts again with a DNS lookup. Jetty's pool counts
+     * a pending connect as a future connection, even if its request was aborted, and would open no other. It does not
+     * notice the restart, so no request fails. Requires {@link #resolveWith}.
+     */
+    public void restartConnects(MemberId member) {
+        ((PeerConnector) getClientConnector())
+                .abortConnects(origin -> member.equals(ClientTls.memberOf(origin)), new ConnectRestarted());
+    }
+
+    /** The failure of a connect that is tried again. */
+    private static final class ConnectRestarted extends Exception {
+        ConnectRestarted() {
+            super("connect restarted", null, false, false);
+        }
+    }
+
     @Override
     public void newConnection(Destination destination, Promise<Connection> promise) {
-        if (destination.getProxy() instanceof ForwardProxy proxy) {
-            Origin.Address server = destination.getOrigin().getAddress();
-            super.newConnection(
-                    destination,
-                    Promise.from(promise::succeeded, failure -> promise.failed(proxy.explain(server, failure))));
-        } else {
-            super.newConnection(destination, promise);
-        }
+        super.newConnection(destination, Promise.from(promise::succeeded, failure -> {
+            if (failure instanceof ConnectRestarted) {
+                newConnection(destination, promise);
+            } else if (destination.getProxy() instanceof ForwardProxy proxy) {
+                promise.failed(proxy.explain(destination.getOrigin().getAddress(), failure));
+            } else {
+                promise.failed(failure);
+            }
+        }));
     }
 
     @Override

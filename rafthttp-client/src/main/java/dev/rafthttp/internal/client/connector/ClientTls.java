@@ -76,6 +76,14 @@ public final class ClientTls {
                 : null;
     }
 
+    /** Returns the member with which the requests to an origin are tagged, or null if there is none. */
+    static @Nullable MemberId memberOf(Origin origin) {
+        if (origin.getTag() instanceof Certificates certificates) {
+            return certificates.peer();
+        }
+        return origin.getTag() instanceof MemberId member ? member : null;
+    }
+
     /** Discards the certificates that removed peers presented. */
     public static void forget(HttpClient client, Predicate<MemberId> isRemoved) {
         if (client.getHttpClientTransport() instanceof PeerTransport transport) {

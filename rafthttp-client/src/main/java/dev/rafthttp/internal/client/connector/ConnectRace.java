@@ -17,7 +17,7 @@ import org.eclipse.jetty.util.thread.Scheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens one TCP connection to a host with several addresses, as in Happy Eyeballs (RFC 8305, section 5). Attempts start
+ * Opens one TCP connection to a host, which may have several addresses, as in Happy Eyeballs (RFC 8305, section 5). Attempts start
  * in order and overlap, so a silent address costs only {@link #ATTEMPT_DELAY}, and a slow one keeps its whole connect
  * timeout. The first socket to connect wins. The race fails when every address has failed.
  *

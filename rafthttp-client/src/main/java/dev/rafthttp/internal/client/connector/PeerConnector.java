@@ -14,9 +14,11 @@ import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLException;
 import org.eclipse.jetty.client.Destination;
 import org.eclipse.jetty.client.Origin;
@@ -37,7 +39,8 @@ import org.jspecify.annotations.Nullable;
  * A connector that closes all of its sockets when it stops. Jetty leaks sockets that are still connecting: they are
  * queued for a stopped selector and remain open until garbage collected.
  *
- * <p>It also connects to a host with several addresses in a {@link ConnectRace}. Jetty would try them one at a time.
+ * <p>It also connects to a host's addresses in a {@link ConnectRace}. Jetty would try them one at a time, and cannot
+ * abort a connect.
  *
  * <p>Each socket is a {@link TurnLimitedEndPoint}, so that no response can starve the connections to other servers.
  */
@@ -46,7 +49,7 @@ final class PeerConnector extends ClientConnector {
     private static final String RACE_KEY = ConnectRace.class.getName();
 
     private final Set<SelectableChannel> open = ConcurrentHashMap.newKeySet();
-    private final Map<SelectableChannel, ConnectRace> racing = new ConcurrentHashMap<>();
+    private final Map<SelectableChannel, Attempt> racing = new ConcurrentHashMap<>();
     private final Set<EndPoint> connections = ConcurrentHashMap.newKeySet();
 
     private final BiConsumer<MemberId, X509Certificate> certificateListener;
@@ -54,17 +57,15 @@ final class PeerConnector extends ClientConnector {
 
     /** @param certificateListener receives the member's certificate after each handshake */
     PeerConnector(BiConsumer<MemberId, X509Certificate> certificateListener) {
-
         this.certificateListener = certificateListener;
     }
 
     private record Addresses(List<InetSocketAddress> all) {}
 
+    private record Attempt(ConnectRace race, Origin origin) {}
+
     /** Stores a host's addresses in the context of a new connection, and returns the only one that Jetty should see. */
     static List<InetSocketAddress> race(List<InetSocketAddress> addresses, Map<String, Object> context) {
-        if (addresses.size() < 2) {
-            return addresses;
-        }
         context.put(ADDRESSES_KEY, new Addresses(addresses));
         return List.of(addresses.get(0));
     }
@@ -105,6 +106,15 @@ final class PeerConnector extends ClientConnector {
         public void fail(Throwable cause) {
             PeerConnector.super.connectFailed(null, first, cause, context);
         }
+    }
+
+    /** Fails the connects to some origins that are in progress now, and closes their sockets. */
+    void abortConnects(Predicate<Origin> isAborted, Throwable cause) {
+        // Copy them first, because a failure may start another connect.
+        racing.values().stream()
+                .filter(attempt -> isAborted.test(attempt.origin))
+                .toList()
+                .forEach(attempt -> attempt.race.abort(cause));
     }
 
     private void discard(SelectableChannel channel) {
@@ -233,7 +243,11 @@ final class PeerConnector extends ClientConnector {
             public void connect(SelectableChannel channel, Object context) {
                 ConnectRace race = raceIn(context);
                 if (race != null) {
-                    racing.put(channel, race);
+                    Destination destination = (Destination) ((Map<?, ?>) context).get(Destination.CONTEXT_KEY);
+                    racing.put(
+                            channel,
+                            new Attempt(
+                                    race, Objects.requireNonNull(destination).getOrigin()));
                     if (!race.add(channel)) {
                         discard(channel);
                         return;
@@ -256,8 +270,9 @@ final class PeerConnector extends ClientConnector {
             @Override
             protected boolean doFinishConnect(SelectableChannel channel) throws IOException {
                 // Look up the race first: a loser is closed before it is removed, and then cannot finish connecting.
-                ConnectRace race = racing.remove(channel);
-                return SelfConnection.finishConnect((SocketChannel) channel) && (race == null || race.claim(channel));
+                Attempt attempt = racing.remove(channel);
+                return SelfConnection.finishConnect((SocketChannel) channel)
+                        && (attempt == null || attempt.race.claim(channel));
             }
 
             @Override
@@ -287,7 +302,7 @@ final class PeerConnector extends ClientConnector {
     @Override
     protected void doStop() throws Exception {
         try {
-            racing.values().forEach(race -> race.abort(new ClosedChannelException()));
+            abortConnects(any -> true, new ClosedChannelException());
             super.doStop();
         } finally {
             stopped = true;

@@ -4,9 +4,14 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.MemberId;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.RawConnection;
 import dev.rafthttp.testkit.SocketServer;
+import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -17,22 +22,26 @@ import java.net.SocketAddress;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.eclipse.jetty.client.CompletableResponseListener;
 import org.eclipse.jetty.client.ContentResponse;
 import org.eclipse.jetty.io.ClientConnector;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Dials a host with several addresses. The connect timeout never expires, so no test can pass by waiting for it. */
 class SeveralAddressesIT {
+    private static final MemberId PEER = new MemberId(2);
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final int HANG_UP = 0;
 
@@ -112,6 +121,44 @@ class SeveralAddressesIT {
     }
 
     @Test
+    void shouldConnectToNewAddressAndCloseOldSocketWhenConnectsAreRestarted() throws Exception {
+        InetSocketAddress[] addresses = {addressOf(silent())};
+        resolveTo(addresses);
+        CompletableFuture<Integer> status = get();
+        await().until(() -> dialed.size() == 1);
+        addresses[0] = serve(unused(), 200);
+
+        http.restartConnects(new MemberId(3));
+        assertThat(dialed).hasSize(1);
+        http.restartConnects(PEER);
+
+        assertThat(status).succeedsWithin(TIMEOUT).isEqualTo(200);
+        await().until(() -> connector.sockets() == 0);
+    }
+
+    @Test
+    void shouldRestartConnectsWhenTheirOriginIsTaggedWithCertificates(@TempDir Path directory) throws Exception {
+        PeerTls files = new TestCa("ca").mutual(directory, "member", "127.0.0.1");
+        TlsReloader reloader = new TlsReloader(files, new VirtualScheduler(), Runnable::run);
+        InetSocketAddress silent = addressOf(silent());
+        AtomicInteger lookups = new AtomicInteger();
+        try (AnyHostClient tls = new AnyHostClient(ClientTls.transport(Optional.of(reloader)))) {
+            tls.setConnectTimeout(Duration.ofHours(1).toMillis());
+            tls.resolveWith((host, port, context, promise) -> {
+                lookups.incrementAndGet();
+                promise.succeeded(List.of(silent));
+            });
+            tls.start();
+            tls.newRequest(URI.create("https://peer.test:2380/")).tag(PEER).send(result -> {});
+
+            tls.restartConnects(PEER);
+
+            assertThat(lookups).hasValue(2);
+            assertThat(((PeerConnector) tls.getClientConnector()).sockets()).isOne();
+        }
+    }
+
+    @Test
     void shouldFailWhenEveryAddressRefuses() throws Exception {
         resolveTo(unused(), unused());
 
@@ -156,7 +203,8 @@ class SeveralAddressesIT {
     }
 
     private CompletableFuture<Integer> get() {
-        return new CompletableResponseListener(http.newRequest(URI.create("http://peer.test:2380/")))
+        return new CompletableResponseListener(
+                        http.newRequest(URI.create("http://peer.test:2380/")).tag(PEER))
                 .send()
                 .thenApply(ContentResponse::getStatus);
     }

@@ -9,6 +9,9 @@ public interface DialedStream {
     /** Starts the dial. Call once. */
     void open();
 
+    /** Returns whether the dial is still waiting for a TCP connection. */
+    boolean isConnecting();
+
     /** Aborts the dial unless the peer has already accepted it. */
     void dialTimedOut(long timeoutMillis);
 

@@ -72,6 +72,11 @@ public final class BatchSender implements DialedStream, StreamSink {
          * @return a handle that aborts the post
          */
         Cancellable post(Batch batch, Outcome outcome);
+
+        /** Returns whether the first post is still waiting for a TCP connection. */
+        default boolean isConnecting() {
+            return false;
+        }
     }
 
     /** Receives the outcome of a post. */
@@ -156,6 +161,11 @@ public final class BatchSender implements DialedStream, StreamSink {
     @Override
     public void open() {
         mailbox.execute(this::postNext);
+    }
+
+    @Override
+    public boolean isConnecting() {
+        return transport.isConnecting();
     }
 
     @Override

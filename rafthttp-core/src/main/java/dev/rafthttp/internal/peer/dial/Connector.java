@@ -19,6 +19,12 @@ public interface Connector {
     /** Creates a push stream that is sent as a series of finite posts. */
     DialedStream newBatches(StreamType type, URI url, DialedStream.Listener listener);
 
+    /**
+     * Replaces every TCP connect to the peer that has not completed, resolving its name again. Such a connect may lead
+     * to an old address, or wait seconds to retransmit. The requests that wait for it keep waiting.
+     */
+    void restartConnects();
+
     /** Sends a finite request, and reports its round-trip time in nanoseconds, or an empty value if it fails. */
     void probe(URI url, long timeoutNanos, Consumer<OptionalLong> roundTrip);
 

@@ -45,7 +45,6 @@ final class Dial implements DialedStream.Listener {
     }
 
     final ConnectionSpec spec;
-    final long startNanos;
 
     /** The peer's configured URLs when the dial started. */
     final Set<URI> configuredUrls;
@@ -56,8 +55,12 @@ final class Dial implements DialedStream.Listener {
     final CompletableFuture<Void> ended = new CompletableFuture<>();
 
     State state = State.DIALING;
+    long startNanos;
     long openedNanos;
     boolean isExpired;
+
+    /** Whether the peer has shown that it is back since this dial began. */
+    boolean predatesReturn;
 
     /** The dial that replaces this one. Volatile because the stream's reading thread also accesses it. */
     volatile @Nullable Dial successor;
@@ -70,6 +73,8 @@ final class Dial implements DialedStream.Listener {
     private final DialTarget peer;
     private final Scheduler scheduler;
     private final Map<Runnable, Cancellable> timers = new LinkedHashMap<>();
+
+    private final Runnable timeout = this::onTimeout;
 
     private @Nullable DialedStream stream;
     private long timeoutNanos;
@@ -96,10 +101,20 @@ final class Dial implements DialedStream.Listener {
             stream = spec.isBatched()
                     ? connector.newBatches(type, spec.url(), this)
                     : connector.newStream(type, spec.url(), this);
-            schedule(timeoutNanos, this::onTimeout);
+            schedule(timeoutNanos, timeout);
             stream().open();
         } catch (RuntimeException | Error e) {
             rejected(dialer.reportUnexpected(e));
+        }
+    }
+
+    /** Gives the dial its whole timeout again if it has no connection yet, because its TCP connect has been replaced. */
+    void restartTimeoutIfConnecting() {
+        peer.mailbox().assertCurrent();
+        if (stream != null && stream.isConnecting()) {
+            startNanos = scheduler.nanoTime();
+            Objects.requireNonNullElse(timers.get(timeout), Cancellable.NONE).cancel();
+            schedule(timeoutNanos, timeout);
         }
     }
 

@@ -3,6 +3,7 @@ package dev.rafthttp.internal.peer.dial;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
+import dev.rafthttp.internal.peer.common.RestartDetector.Sign;
 import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.Mailbox;
 import java.time.Duration;
@@ -15,23 +16,24 @@ import java.util.stream.Stream;
 public final class Dialers {
 
     private final Mailbox mailbox;
+    private final Connector connector;
     private final RandomGenerator random;
 
     /** Indexed by {@link StreamType} ordinal. */
     private final List<StreamDialer> lanes;
 
     public Dialers(PeerEnvironment environment, Connector connector, DialTarget peer) {
-
+        this.connector = connector;
         this.mailbox = peer.mailbox();
         this.random = environment.random();
         this.lanes = Stream.of(StreamType.values())
                 .map(type -> new StreamDialer(environment, connector, peer, type))
                 .toList();
-        peer.restarts().onStart(this::peerStarted);
+        peer.restarts().onReturn(this::peerReturned);
         if (peer.dialect() == Dialect.PUSH) {
             // Raft's response may use the other lane, so both are redialed sooner.
             Flusher demand = new Flusher(mailbox, () -> {
-                lanes.forEach(StreamDialer::hurry);
+                lanes.forEach(StreamDialer::onMessagesDropped);
                 return false;
             });
             peer.msgApp().onStreamNeeded(demand::signalLater);
@@ -39,10 +41,16 @@ public final class Dialers {
         }
     }
 
-    private void peerStarted() {
+    private void peerReturned(Sign sign) {
         // Tell the lanes on this thread, which may be about to deliver a message to which Raft responds at once.
-        lanes.forEach(StreamDialer::expectStream);
-        mailbox.executeLater(() -> lanes.forEach(StreamDialer::skipBackoff));
+        lanes.forEach(lane -> lane.expectStream(sign));
+        mailbox.executeLater(() -> {
+            // Even a new dial would wait for the connect of an earlier one, which outlives its timeout.
+            if (sign != Sign.NODE_ACTIVE && lanes.stream().anyMatch(StreamDialer::needsStream)) {
+                connector.restartConnects();
+            }
+            lanes.forEach(lane -> lane.onPeerReturned(sign));
+        });
     }
 
     /** Starts dialing, unless dials are triggered on demand by the application. */

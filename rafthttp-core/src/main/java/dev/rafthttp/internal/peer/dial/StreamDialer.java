@@ -9,8 +9,10 @@ import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
+import dev.rafthttp.internal.peer.common.RestartDetector.Sign;
 import dev.rafthttp.internal.peer.dial.Connector.Certificates;
 import dev.rafthttp.internal.peer.dial.Dial.State;
+import dev.rafthttp.internal.peer.dial.RedialPolicy.Reason;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
@@ -31,8 +33,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps one stream to or from a peer open, redialing with backoff. The stream carries this member's messages in the
- * push dialect, and the peer's messages in etcd's dialect. The peer's mailbox owns the state.
+ * Keeps one stream to or from a peer open, and redials when the {@link RedialPolicy} says so. The stream carries this
+ * member's messages in the push dialect, and the peer's messages in etcd's dialect. The peer's mailbox owns the state.
  *
  * <p>When the {@link RenewalPolicy} asks for another stream, a successor is dialed while the current stream continues.
  * The current stream ends only if the successor opens: this member finishes a push stream, and in etcd's dialect the
@@ -41,20 +43,8 @@ import org.slf4j.LoggerFactory;
 final class StreamDialer {
     private static final Logger LOG = LoggerFactory.getLogger(StreamDialer.class);
 
-    /**
-     * Maximum value of the dial timeout multiplier. With the default settings, the dial timeout is at most 4 s, so a
-     * peer that has moved is reached at its new address within 5 s.
-     */
-    private static final int MAX_TIMEOUT_MULTIPLIER = 4;
-
     /** The dial timeout multiplier of a successor, which needs an additional round trip and delays no messages. */
     private static final int RENEWAL_TIMEOUT_MULTIPLIER = 2;
-
-    /**
-     * A hurried dialer pauses at least this many times as long as its last dial took, so that it does not keep a peer
-     * busy with TLS handshakes.
-     */
-    private static final int MIN_PAUSE_PER_DIAL = 4;
 
     // Bounds of the delay after a failed renewal. A corrected certificate is in use well within a minute.
     private static final long MIN_RENEWAL_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -76,7 +66,7 @@ final class StreamDialer {
     private final DialTarget peer;
     private final StreamType type;
     private final boolean isAutomatic;
-    private final Backoff backoff;
+    private final RedialPolicy redials;
     private final Backoff renewalBackoff;
     private final RenewalPolicy policy;
     private final RateLimitedLogger renewalLog;
@@ -85,20 +75,17 @@ final class StreamDialer {
     private @Nullable Dial current;
     private Cancellable redialTimer = Cancellable.NONE;
 
+    /** Whether a dial or stream has ended, and the next dial has not started. */
+    private boolean isWaiting;
+
     /** When the redial timer fires. */
     private long redialNanos;
 
-    /** When the next dial is due if messages are being dropped.  */
-    private long hurriedRedialNanos;
-
-    /** Until when messages count as being dropped. */
-    private long hurryUntilNanos;
-
     /**
-     * Multiplier for the dial timeout; doubles each time a dial times out. With a fixed timeout, every dial to an
-     * overloaded peer could be aborted before it is accepted.
+     * Whether the peer's return has given a dial a second chance, and no dial has opened or failed for good since. This
+     * limits how long messages wait for a peer that keeps returning but cannot be reached.
      */
-    private int timeoutMultiplier = 1;
+    private boolean hasExtendedWait;
 
     /** Certificates of the last stream that this member dialed and the peer accepted. */
     private @Nullable Certificates dialed;
@@ -117,12 +104,7 @@ final class StreamDialer {
         this.type = type;
         this.isAutomatic = environment.hooks().isAutoDial(peer.id(), type);
         this.mode = isAutomatic ? Mode.REDIAL : Mode.ON_REQUEST;
-        this.hurryUntilNanos = environment.scheduler().nanoTime();
-        // In etcd's dialect, never redial faster than etcd does. Jitter can halve the delay, so double the minimum.
-        long min = peer.dialect() == Dialect.PUSH
-                ? timers.redial().min().toNanos()
-                : 2 * timers.redial().hurried().toNanos();
-        this.backoff = new Backoff(min, Math.max(min, timers.redial().max().toNanos()), environment.random());
+        this.redials = new RedialPolicy(environment, peer.dialect());
         this.renewalBackoff = new Backoff(MIN_RENEWAL_RETRY_NANOS, MAX_RENEWAL_RETRY_NANOS, environment.random());
         this.policy = new RenewalPolicy(environment, connector, peer);
         this.renewalLog = new RateLimitedLogger(StreamDialer.class, environment.scheduler()::nanoTime);
@@ -147,7 +129,7 @@ final class StreamDialer {
                 && (peer.dialect() == Dialect.PUSH
                         || environment.node().recipient().isAttached())) {
             redialTimer.cancel();
-            redialTimer = Cancellable.NONE;
+            isWaiting = false;
             try {
                 dialCurrent(policy.initial(), null);
             } catch (RuntimeException | Error e) {
@@ -156,29 +138,67 @@ final class StreamDialer {
         }
     }
 
-    /** Lets messages wait for the dial that {@link #skipBackoff} is about to start. Thread-safe. */
-    void expectStream() {
+    /** Lets messages wait for the dial that {@link #onPeerReturned} is about to start. Thread-safe. */
+    void expectStream(Sign sign) {
         if (isAutomatic && peer.dialect() == Dialect.PUSH) {
-            peer.writer(type).peerStarted();
+            peer.writer(type).peerReturned(sign == Sign.RESTARTED);
         }
     }
 
-    /** Shortens the backoff for a while, because messages are being dropped. */
-    void hurry() {
-        peer.mailbox().assertCurrent();
-        hurryUntilNanos =
-                environment.scheduler().nanoTime() + timers.redial().max().toNanos();
-        if (mode == Mode.REDIAL && !redialTimer.equals(Cancellable.NONE) && hurriedRedialNanos - redialNanos < 0) {
-            redialAt(hurriedRedialNanos);
-        }
+    void onMessagesDropped() {
+        scheduleDial(Reason.MESSAGES_DROPPED, 0);
     }
 
-    /** Resets the backoff, and starts a dial that is waiting for it. */
-    void skipBackoff() {
+    /** Dials at once. A dial in progress continues, but its failure will not show that the peer is still away. */
+    void onPeerReturned(Sign sign) {
         peer.mailbox().assertCurrent();
-        backoff.reset();
-        if (!redialTimer.equals(Cancellable.NONE)) {
+        Dial dial = current;
+        if (mode == Mode.REDIAL
+                && dial != null
+                && dial.state == State.DIALING
+                && (!hasExtendedWait || sign == Sign.RESTARTED)) {
+            hasExtendedWait = true;
+            dial.predatesReturn = true;
+            dial.restartTimeoutIfConnecting();
+        }
+        if (isWaiting) {
+            // A dial may have failed since the sign.
+            expectStream(Sign.REACHABLE);
+        }
+        scheduleDial(Reason.PEER_RETURNED, 0);
+    }
+
+    /** Returns whether the lane dials by itself, and has no stream. */
+    boolean needsStream() {
+        peer.mailbox().assertCurrent();
+        return mode == Mode.REDIAL && (current == null ? isWaiting : current.state == State.DIALING);
+    }
+
+    /**
+     * Tells the policy about an event and, if the lane is waiting for its next dial, sets the time of that dial. Nothing
+     * else does.
+     *
+     * @param elapsedNanos how long the dial or stream that has just ended lasted
+     */
+    private void scheduleDial(Reason reason, long elapsedNanos) {
+        peer.mailbox().assertCurrent();
+        long due = redials.next(reason, elapsedNanos);
+        if (mode != Mode.REDIAL || !isWaiting || (reason == Reason.MESSAGES_DROPPED && due == redialNanos)) {
+            return;
+        }
+        long delay = Math.max(0, due - environment.scheduler().nanoTime());
+        LOG.debug(
+                "dialing the {} stream to peer {} in {} ms: {}",
+                type.label(),
+                peer.id(),
+                TimeUnit.NANOSECONDS.toMillis(delay),
+                reason);
+        redialNanos = due;
+        redialTimer.cancel();
+        if (delay == 0) {
             dial();
+        } else {
+            redialTimer = environment.scheduler().schedule(() -> peer.mailbox().execute(this::dial), delay);
         }
     }
 
@@ -197,7 +217,7 @@ final class StreamDialer {
         if (served == null) {
             served = spec.certificates();
         }
-        dial.start(type, timeoutNanos(timeoutMultiplier));
+        dial.start(type, timeoutNanos(redials.timeoutMultiplier()));
     }
 
     private void dialSuccessor(Dial old, ConnectionSpec spec) {
@@ -268,6 +288,7 @@ final class StreamDialer {
         peer.mailbox().assertCurrent();
         Dial replaced = dial.equals(current) ? null : current;
         isMisdirected = false;
+        hasExtendedWait = false;
         renewalBackoff.reset();
         peer.urls().reached(dial.spec.url());
         policy.opened(dial, replaced);
@@ -348,39 +369,33 @@ final class StreamDialer {
     private void onLost(Dial dial, State last) {
         boolean isGraceful = last == State.FINISHING;
         long age = environment.scheduler().nanoTime() - dial.openedNanos;
-        // Do not reset the backoff if the peer accepts streams and then closes them immediately.
-        if (isGraceful || age >= timers.redial().max().toNanos()) {
-            backoff.reset();
-        }
-        // After a graceful close, use the longest dial timeout. The peer is known to be alive, and a timeout would drop
-        // the queued messages.
-        timeoutMultiplier = isGraceful ? MAX_TIMEOUT_MULTIPLIER : Math.max(1, timeoutMultiplier / 2);
+        Reason reason = isGraceful ? Reason.STREAM_FINISHED : Reason.STREAM_LOST;
         Dial successor = dial.successor;
         boolean isReplaced = isGraceful || (peer.dialect() == Dialect.ETCD && last != State.ABORTED);
         if (successor != null && isReplaced && policy.invalidReason(successor) == null) {
             current = successor;
             successor.turn.complete(null);
+            scheduleDial(reason, age);
             review(0);
         } else {
             dial.abortSuccessor(new PeerUnreachableException("renewal canceled"));
-            long delay = isGraceful ? 0 : backoff.nextNanos();
-            redialAfter(delay, delay);
+            redial(reason, age);
         }
     }
 
     /**
      * Handles a failed dial. If a proxy may have blocked the stream, retries with batches and keeps the messages queued
-     * in the meantime.
+     * in the meantime. They also stay queued if the peer has returned since the dial began.
      */
     private void onRejected(Dial dial, State last, RaftTransportException cause) {
         long duration = environment.scheduler().nanoTime() - dial.startNanos;
-        if (duration >= timers.dialTimeout().toNanos()) {
-            timeoutMultiplier = Math.min(2 * timeoutMultiplier, MAX_TIMEOUT_MULTIPLIER);
-        } else if (dial.streamFailure == null && !dial.isBlockedByProxy()) {
-            timeoutMultiplier = 1;
-        }
         if (last != State.ABORTED && dial.isBlockedByProxy()) {
+            scheduleDial(Reason.BLOCKED_BY_PROXY, duration);
             dialCurrent(dial.spec.batched(), cause);
+            return;
+        }
+        if (last != State.ABORTED && dial.predatesReturn && !cause.isPermanent()) {
+            redial(Reason.PEER_RETURNED, duration);
             return;
         }
         boolean isFromMember = cause instanceof IncompatibleVersionException;
@@ -410,42 +425,22 @@ final class StreamDialer {
             peer.urls().missed(url);
         }
         peer.dialFailed(type, url, cause, last == State.ABORTED);
-        if (cause.isPermanent()) {
-            long delay = permanentFailureDelayNanos(url);
-            redialAfter(delay, delay);
-        } else {
-            long hurried = Backoff.jitter(timers.redial().hurried().toNanos(), environment.random());
-            redialAfter(backoff.nextNanos(), Math.max(hurried, MIN_PAUSE_PER_DIAL * durationNanos));
-        }
+        hasExtendedWait = false;
+        boolean mayBeStaleName =
+                isMisdirected && !UrlHost.isLiteral(UrlHost.of(url).name());
+        Reason permanent = mayBeStaleName ? Reason.WRONG_SERVER : Reason.REJECTED;
+        redial(cause.isPermanent() ? permanent : Reason.DIAL_FAILED, durationNanos);
     }
 
-    private long permanentFailureDelayNanos(URI url) {
-        if (isMisdirected && !UrlHost.isLiteral(UrlHost.of(url).name())) {
-            // Retry soon, because the DNS record may be updated to point to the peer at any moment.
-            return timers.redial().max().toNanos();
-        }
-        long delay = timers.redial().afterRejection().toNanos();
-        return delay + Backoff.jitter(delay, environment.random());
-    }
-
-    /** @param hurriedNanos the delay instead of a longer {@code delayNanos} if messages are being dropped */
-    private void redialAfter(long delayNanos, long hurriedNanos) {
+    /** Replaces the dial or stream that has ended. */
+    private void redial(Reason reason, long elapsedNanos) {
         current = null;
-        if (mode == Mode.REDIAL) {
-            long now = environment.scheduler().nanoTime();
-            hurriedRedialNanos = now + Math.min(delayNanos, hurriedNanos);
-            redialAt(now - hurryUntilNanos < 0 ? hurriedRedialNanos : now + delayNanos);
-        } else if (mode == Mode.REQUESTED) {
+        isWaiting = true;
+        scheduleDial(reason, elapsedNanos);
+        if (mode == Mode.REQUESTED) {
             mode = Mode.ON_REQUEST;
             dial();
         }
-    }
-
-    private void redialAt(long nanos) {
-        long delay = Math.max(0, nanos - environment.scheduler().nanoTime());
-        redialNanos = nanos;
-        redialTimer.cancel();
-        redialTimer = environment.scheduler().schedule(() -> peer.mailbox().execute(this::dial), delay);
     }
 
     /** Returns whether the last dial reached a server other than the peer. Thread-safe. */

@@ -7,7 +7,6 @@ import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.events.InternalEvent;
-import dev.rafthttp.internal.peer.common.Incarnation;
 import dev.rafthttp.internal.peer.common.PeerEvents;
 import dev.rafthttp.internal.peer.common.PendingEvents;
 import dev.rafthttp.internal.peer.common.UrlPicker;
@@ -26,7 +25,6 @@ import java.net.URI;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,9 +53,6 @@ public final class Pipeline {
 
     /** Atomic because status queries read it outside the mailbox. */
     private final AtomicInteger inFlight = new AtomicInteger();
-
-    /** The incarnation to which the queued messages were sent, or null if it is unknown. Written in the mailbox. */
-    private volatile @Nullable Incarnation addressee;
 
     private int bulkInFlight;
 
@@ -89,23 +84,10 @@ public final class Pipeline {
         return true;
     }
 
-    public @Nullable Incarnation addressee() {
-        return addressee;
-    }
-
-    /** Addresses later posts to an incarnation, and drops the messages that were queued for another one. */
-    public void address(@Nullable Incarnation next) {
-        mailbox.execute(() -> {
-            // A slow response may state an incarnation that has since been replaced.
-            if (next != null && next.precedes(addressee)) {
-                return;
-            }
-            Incarnation previous = addressee;
-            addressee = next;
-            if (previous != null && !previous.equals(next)) {
-                queue.clear(DropReason.STREAM_LOST);
-            }
-        });
+    /** Drops the queued messages, which were sent to an earlier incarnation. Call in the mailbox. */
+    public void peerRestarted() {
+        mailbox.assertCurrent();
+        queue.clear(DropReason.STREAM_LOST);
     }
 
     /** Drops the queued messages and any that are offered later. Posts in flight end when the HTTP client is closed. */

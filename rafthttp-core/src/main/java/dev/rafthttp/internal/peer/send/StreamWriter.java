@@ -97,7 +97,7 @@ public final class StreamWriter {
      */
     private enum Transition {
         STREAM_OPENED(from(State.CONNECTING, State.DETACHED), State.ATTACHED, Queued.KEEP),
-        /** The new stream is read by another incarnation than the one before it. */
+        /** Another incarnation than before reads the new stream, or has sent a request. */
         PEER_RESTARTED(from(State.CONNECTING, State.ATTACHED, State.FINISHING), State.CONNECTING, Queued.DISCARD),
         FINISH_REQUESTED(from(State.ATTACHED), State.FINISHING, Queued.KEEP),
         /** The stream has ended gracefully, or a newer one replaces it. */
@@ -108,8 +108,8 @@ public final class StreamWriter {
         PULL_STREAM_LOST(from(State.ATTACHED, State.FINISHING), State.DETACHED, Queued.DISCARD),
         /** In etcd's dialect, this includes a peer that does not redial within one dial timeout. */
         DIAL_FAILED(from(State.CONNECTING), State.DETACHED, Queued.DISCARD),
-        /** The peer has started, and is dialed at once. The responses to its first messages wait for that dial. */
-        PEER_STARTED(from(State.DETACHED), State.CONNECTING, Queued.KEEP),
+        /** The peer is back, and is dialed at once. The responses to its first messages wait for that dial. */
+        PEER_RETURNED(from(State.DETACHED), State.CONNECTING, Queued.KEEP),
         CLOSED(from(State.CONNECTING, State.ATTACHED, State.FINISHING, State.DETACHED), State.CLOSED, Queued.DISCARD);
 
         @SuppressWarnings("ImmutableEnumChecker")
@@ -319,11 +319,17 @@ public final class StreamWriter {
         });
     }
 
-    /** Lets messages wait again if the lane is detached. The caller must dial, and report if that fails. */
-    public void peerStarted() {
+    /**
+     * Lets messages wait again if the lane is detached. The caller must dial, and report if that fails.
+     *
+     * @param hasRestarted whether the messages that are waiting for a dial were sent to an earlier incarnation
+     */
+    public void peerReturned(boolean hasRestarted) {
         mailbox.execute(() -> {
             if (state == State.DETACHED) {
-                apply(Transition.PEER_STARTED);
+                apply(Transition.PEER_RETURNED);
+            } else if (state == State.CONNECTING && hasRestarted) {
+                apply(Transition.PEER_RESTARTED);
             }
         });
     }

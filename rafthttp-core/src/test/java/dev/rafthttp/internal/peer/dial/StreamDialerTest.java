@@ -38,6 +38,7 @@ class StreamDialerTest {
     private final PeerHarness harness = new PeerHarness();
     private final LogLines log = LogLines.named("dev.rafthttp");
     private final List<Dial> dials = new ArrayList<>();
+    private int restartedConnects;
     private Connector.@Nullable Certificates certificates;
     private OptionalLong probeNanos = OptionalLong.of(1);
     private final Connector connector = new Connector() {
@@ -49,6 +50,11 @@ class StreamDialerTest {
         @Override
         public DialedStream newBatches(StreamType type, URI url, DialedStream.Listener listener) {
             return new Dial(url, true, listener);
+        }
+
+        @Override
+        public void restartConnects() {
+            restartedConnects++;
         }
 
         @Override
@@ -73,6 +79,7 @@ class StreamDialerTest {
         boolean isFinished;
         boolean isClosed;
         boolean isBlockable = true;
+        boolean isConnecting;
 
         Dial(URI url, boolean isBatched, Listener listener) {
             this.url = url;
@@ -83,6 +90,11 @@ class StreamDialerTest {
         @Override
         public void open() {
             dials.add(this);
+        }
+
+        @Override
+        public boolean isConnecting() {
+            return isConnecting;
         }
 
         @Override
@@ -103,7 +115,7 @@ class StreamDialerTest {
 
         @Override
         public boolean mayBeBlockedByProxy() {
-            return !isBatched && isBlockable;
+            return !isBatched && isBlockable && !isConnecting;
         }
 
         @Override
@@ -214,19 +226,120 @@ class StreamDialerTest {
     }
 
     private void hurry() {
-        PeerParts.mailbox(harness.peer).execute(dialer::hurry);
+        PeerParts.mailbox(harness.peer).execute(dialer::onMessagesDropped);
     }
 
     @Test
     void shouldSkipBackoffOncePerIncarnation() {
-        PeerParts.restarts(harness.peer)
-                .onStart(() -> PeerParts.mailbox(harness.peer).execute(dialer::skipBackoff));
+        followPeer();
         for (String process : List.of("a", "a", "b", "b")) {
             failDial();
-            PeerParts.restarts(harness.peer).requested(new Incarnation(process, 0));
+            request(process);
         }
 
         assertThat(dials).hasSize(3);
+    }
+
+    @Test
+    void shouldSkipBackoffOncePerOutage() {
+        followPeer();
+        request("a");
+        failDial();
+        for (int i = 0; i < 8; i++) {
+            failDial();
+            awaitRedial();
+        }
+        int before = dials.size();
+
+        for (int i = 0; i < 5; i++) {
+            failDial();
+            request("a");
+        }
+
+        assertThat(dials).hasSize(before + 1);
+    }
+
+    @Test
+    void shouldRestartTimeoutOfConnectingDialWhenPeerReturns() {
+        followPeer();
+        last().isConnecting = true;
+        harness.pass(900);
+
+        request("a");
+        harness.send(heartbeat(1));
+        harness.pass(900);
+
+        assertThat(dials).hasSize(1);
+        assertThat(harness.status(Lane.MESSAGE).queuedMessages()).isOne();
+    }
+
+    @Test
+    void shouldKeepMessagesWaitingWhenEarlierDialFailsAfterPeerHasReturned() {
+        followPeer();
+        request("a");
+        harness.send(heartbeat(1));
+        assertThat(last().isClosed).isFalse();
+
+        failDial();
+        assertThat(dials).hasSize(2);
+        assertThat(harness.status(Lane.MESSAGE).queuedMessages()).isOne();
+
+        failDial();
+        assertThat(harness.status(Lane.MESSAGE).queuedMessages()).isZero();
+    }
+
+    @Test
+    void shouldDiscardOnlyMessagesForOldProcessWhenPeerRestartsDuringDial() {
+        followPeer();
+        request("a");
+        harness.send(heartbeat(1), heartbeat(2));
+
+        request("b");
+        harness.send(heartbeat(3));
+
+        assertThat(harness.status(Lane.MESSAGE).queuedMessages()).isOne();
+    }
+
+    @Test
+    void shouldReportPeerThatKeepsReturningButCannotBeReached() {
+        followPeer();
+        harness.send(heartbeat(1));
+
+        for (int i = 0; i < 5; i++) {
+            last().isBlockable = false;
+            request("a");
+            failDial();
+            last().isConnecting = true;
+            harness.pass(1_600);
+        }
+
+        assertThat(harness.raft.unreachable()).isNotEmpty();
+    }
+
+    @Test
+    void shouldRestartConnectsOnceForBothLanesAndOnlyWhileStreamIsMissing() {
+        PeerHarness other = new PeerHarness();
+        dials.clear();
+        other.peer.newDialers(connector).start();
+
+        other.peer.identity().requested(new Incarnation("a", 0));
+        other.settle();
+        dials.forEach(dial -> dial.listener.opened());
+        other.peer.identity().requested(new Incarnation("b", 0));
+        other.settle();
+
+        assertThat(restartedConnects).isOne();
+    }
+
+    private void followPeer() {
+        PeerParts.restarts(harness.peer).onReturn(sign -> {
+            dialer.expectStream(sign);
+            PeerParts.mailbox(harness.peer).execute(() -> dialer.onPeerReturned(sign));
+        });
+    }
+
+    private void request(String process) {
+        PeerParts.restarts(harness.peer).requested(new Incarnation(process, 0));
     }
 
     @Test

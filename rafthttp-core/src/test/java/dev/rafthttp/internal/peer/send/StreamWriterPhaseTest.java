@@ -70,7 +70,7 @@ class StreamWriterPhaseTest {
         harness.writer.dialFailed(null);
         harness.offer(heartbeat(1));
 
-        harness.writer.peerStarted();
+        harness.writer.peerReturned(false);
         harness.offer(heartbeat(2));
         harness.attach(sink);
 
