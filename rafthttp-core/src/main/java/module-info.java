@@ -15,6 +15,7 @@ module dev.rafthttp.core {
     exports dev.rafthttp.spi;
     exports dev.rafthttp.tls;
     exports dev.rafthttp.internal.callback to
+            dev.rafthttp.client,
             dev.rafthttp.server;
     exports dev.rafthttp.internal.codec to
             dev.rafthttp.client,

@@ -13,7 +13,6 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.ServerVersion;
-import dev.rafthttp.internal.callback.CallbackChain;
 import dev.rafthttp.internal.config.Capacities;
 import dev.rafthttp.internal.config.Timers;
 import dev.rafthttp.internal.config.TransportConfig;
@@ -515,20 +514,21 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * a time, whatever the number of threads, and may block on the disk. Only {@link RaftCallback#isIdRemoved} is
          * still called directly. By default, the callback runs on the transport's threads, and must not block.
          *
-         * <p>Received messages wait in a queue for each peer and priority, which holds up to 4,096 messages or 4 MiB.
-         * A full queue pauses its stream. Reports, votes, heartbeats and responses overtake queued entries. A queued
-         * message counts as delivered, and an exception from it is logged. Proposals, snapshots and the messages of
-         * groups are accepted only when their own stage completes, as without an executor.
+         * <p>Each task makes calls for about a millisecond, and delivers whatever has accumulated. Reports, votes,
+         * heartbeats and responses overtake entries. Received messages wait in a queue for each peer and priority, which
+         * holds up to 4,096 messages or 4 MiB and then pauses its stream. Proposals and the messages of groups wait in
+         * their bounded backlogs. A queued message counts as delivered, and an exception from it is logged. A post or
+         * snapshot is accepted only when its stage completes.
          *
          * <p>A method must not wait for other members, for example until there is a leader, because their messages
          * could not arrive. It can return a stage instead.
          *
          * <p>{@link RaftTransport#close} drops the queued messages, and does not wait for a call in progress. Shut the
-         * executor down afterward. If it rejects a task, the queued messages are dropped, and reports are retried.
+         * executor down afterward.
          *
-         * @param executor usually the single thread that runs Raft. It must not run tasks on the calling thread, and
-         *     must throw if it rejects one. Each task makes calls for about a millisecond, so the node's own tasks are
-         *     not starved
+         * @param executor usually the single thread that runs Raft. If it rejects a task, or runs it on the calling
+         *     thread, the messages keep waiting, and the task is submitted again within 16 ms. It must not discard
+         *     tasks. If {@code execute} blocks, it may hold up a thread that serves all peers
          */
         public Builder callbackExecutor(Executor executor) {
             callbackExecutor = requireNonNull(executor, "executor");
@@ -582,17 +582,12 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
                             + " application server's connectors");
             memory.checkPeerLimit(peers.size());
             TransportConfig config = config();
-            Optional<CallbackChain> chain = hooks.isPresent()
-                    ? Optional.empty()
-                    : Optional.of(new CallbackChain(
-                            callback, Optional.ofNullable(callbackExecutor), config, System::nanoTime));
-            TransportRuntime runtime = new TransportRuntime(
-                    config,
-                    chain.map(CallbackChain::first).orElse(callback),
-                    listeners,
-                    hooks.or(() -> chain).orElseThrow());
+            TransportRuntime runtime = hooks.isPresent()
+                    ? new TransportRuntime(config, callback, listeners, hooks.get())
+                    : TransportRuntime.ofApplication(
+                            config, callback, Optional.ofNullable(callbackExecutor), listeners);
             JettyRaftTransport transport =
-                    new ListeningTransport(runtime, httpConnections, addresses, Optional.ofNullable(snapshots), chain);
+                    new ListeningTransport(runtime, httpConnections, addresses, Optional.ofNullable(snapshots));
             peers.forEach(transport::addPeer);
             return transport;
         }

@@ -7,11 +7,13 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.internal.callback.CallbackChain;
+import dev.rafthttp.internal.callback.ExecutorCallback;
 import dev.rafthttp.internal.client.PeerControl;
 import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.server.RaftHttpServer;
 import dev.rafthttp.internal.server.RaftServlets;
 import dev.rafthttp.internal.server.TransportInternals;
@@ -29,6 +31,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -58,10 +61,9 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
             TransportRuntime runtime,
             HttpConnections connections,
             List<InetSocketAddress> addresses,
-            Optional<StagingDirectory> snapshots,
-            Optional<CallbackChain> callbacks) {
+            Optional<StagingDirectory> snapshots) {
         this.runtime = runtime;
-        this.callbacks = callbacks;
+        this.callbacks = runtime.callbacks();
         manager = new PeerManager(runtime);
         uploads = snapshots.map(directory -> new Uploads(runtime.environment(), directory));
         servlets = new RaftServlets(runtime.environment(), manager.registry(), uploads, runtime.tls());
@@ -69,7 +71,6 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
                 manager::peerAddresses, runtime.environment().scheduler()::nanoTime);
         server = new RaftHttpServer(runtime, connections, servlets, memberAddresses, addresses);
         usage = new UsageWarnings(runtime.environment().config().memberId(), manager.registry(), !addresses.isEmpty());
-        callbacks.ifPresent(chain -> chain.attach(manager.registry()));
     }
 
     /**
@@ -100,7 +101,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
                 .scheduler()
                 .repeat(
                         () -> {
-                            chain.check();
+                            checkCallback(chain);
                             usage.check();
                         },
                         interval,
@@ -111,18 +112,26 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
         }
     }
 
+    private void checkCallback(CallbackChain chain) {
+        List<Peer> peers = manager.registry().all();
+        var stalledSince = chain.check(peers.stream().map(Peer::id).collect(Collectors.toSet()));
+        peers.forEach(peer -> peer.stats().stalledSince(stalledSince.apply(peer.id())));
+    }
+
     @Override
     public void close() {
         // Shut down only once. The shutdown invokes user callbacks, which may call this method again.
         if (manager.beginClose()) {
-            callbacks.ifPresent(chain -> chain.close(this::stopReceiving));
+            callbacks.flatMap(CallbackChain::onExecutor).ifPresent(this::stopReceiving);
             runtime.runShutdown(this::shutDown);
         }
     }
 
-    private void stopReceiving() {
+    /** Stops the calls on the node's executor, and the acknowledgement of messages that would only be dropped. */
+    private void stopReceiving(ExecutorCallback callback) {
         // Suspend the uploads first, so that they resume after a restart. An upload fails if its node detaches.
         uploads.ifPresent(Uploads::close);
+        callback.close();
         runtime.environment().node().replace(null);
     }
 

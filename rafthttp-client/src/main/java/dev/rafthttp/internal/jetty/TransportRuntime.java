@@ -3,6 +3,7 @@ package dev.rafthttp.internal.jetty;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.TransportStatus.Removal;
+import dev.rafthttp.internal.callback.CallbackChain;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.memory.CgroupLimit;
@@ -24,7 +25,9 @@ import java.net.URI;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 import org.eclipse.jetty.util.thread.Scheduler;
@@ -51,6 +54,7 @@ public final class TransportRuntime implements AutoCloseable {
     private final TransportThreads executor;
     private final SystemScheduler scheduler;
     private final Optional<TlsReloader> tls;
+    private final Optional<CallbackChain> callbacks;
     private final PeerEnvironment environment;
     private final OwnThreads ownThreads = new OwnThreads();
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -66,6 +70,31 @@ public final class TransportRuntime implements AutoCloseable {
      */
     public TransportRuntime(
             TransportConfig config, RaftCallback callback, List<TransportListener> listeners, TransportHooks hooks) {
+        this(config, callback, null, listeners, hooks);
+    }
+
+    /**
+     * Creates the runtime of an application that embeds the library. Its callback is called through a {@link
+     * CallbackChain}.
+     *
+     * @throws IllegalArgumentException if the peer TLS files are invalid
+     */
+    public static TransportRuntime ofApplication(
+            TransportConfig config,
+            RaftCallback callback,
+            Optional<Executor> callbackExecutor,
+            List<TransportListener> listeners) {
+        Function<Executor, CallbackChain> chain = pool -> new CallbackChain(
+                callback, callbackExecutor, pool, config.memory().ledger(), System::nanoTime);
+        return new TransportRuntime(config, callback, chain, listeners, TransportHooks.NONE);
+    }
+
+    private TransportRuntime(
+            TransportConfig config,
+            RaftCallback callback,
+            @Nullable Function<Executor, CallbackChain> chain,
+            List<TransportListener> listeners,
+            TransportHooks hooks) {
         this.config = config;
         String name = name();
         threads = config.executor()
@@ -75,7 +104,15 @@ public final class TransportRuntime implements AutoCloseable {
                 config.scheduler().map(SystemScheduler::new).orElseGet(() -> new SystemScheduler(name + "-scheduler"));
         executor = new TransportThreads(threads, name + "-late", ownThreads);
         tls = config.tls().map(files -> reloader(files, usage(files, hooks)));
-        environment = new PeerEnvironment(config, callback, scheduler, executor, new Random(), listeners, hooks);
+        callbacks = chain == null ? Optional.empty() : Optional.of(chain.apply(executor));
+        environment = new PeerEnvironment(
+                config,
+                callbacks.map(CallbackChain::first).orElse(callback),
+                scheduler,
+                executor,
+                new Random(),
+                listeners,
+                hooks);
     }
 
     private String name() {
@@ -133,6 +170,11 @@ public final class TransportRuntime implements AutoCloseable {
 
     public PeerEnvironment environment() {
         return environment;
+    }
+
+    /** Returns nothing in the sidecar and the relay, which have their own queues and diagnoses. */
+    public Optional<CallbackChain> callbacks() {
+        return callbacks;
     }
 
     /** Returns the thread pool shared by the client and server. Only the runtime starts and stops it. */

@@ -2,25 +2,23 @@ package dev.rafthttp.internal.callback;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.config.TransportHooks;
-import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.PeerRegistry;
+import dev.rafthttp.internal.memory.ChargeLedger;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The decorators between the transport and an application's callback, in this order: {@link BlockingWatch}, {@link
- * CallbackQueue} if the application has an executor, and {@link StageWatch}. Thread-safe.
+ * Assembles what lies between the library and an application's callback, and warns of the application's mistakes. Calls
+ * pass an {@link ExecutorCallback} if the application has an executor, and otherwise a {@link BlockingWatch}. A {@link
+ * StageWatch} follows. Thread-safe.
  */
-public final class CallbackChain implements TransportHooks {
+public final class CallbackChain {
     /** How often {@link #check} must be called. Counting checks instead of time ignores a pause of the process. */
     public static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
 
@@ -30,65 +28,69 @@ public final class CallbackChain implements TransportHooks {
     /** The first check may follow the start of a stall immediately. */
     static final long STALL_CHECKS = 1 + Duration.ofSeconds(STALL_SECONDS).dividedBy(CHECK_INTERVAL);
 
+    private final RateLimitedLogger log;
     private final BlockingWatch blocking;
-    private final Optional<CallbackQueue> queue;
     private final StageWatch stages;
-    private volatile @Nullable PeerRegistry peers;
+    private final Optional<ExecutorCallback> onExecutor;
+    private final RaftCallback first;
 
+    // Owned by the timer.
+    private long checkedProgress;
+    private int stalledChecks;
+    private Instant lastProgress = Instant.now();
+
+    /** @param pool the transport's executor */
     public CallbackChain(
-            RaftCallback callback, Optional<Executor> executor, TransportConfig config, LongSupplier clock) {
-        stages = new StageWatch(LedgerCallback.wrap(callback, config.memory().ledger()), clock);
-        queue = executor.map(present -> new CallbackQueue(stages, present, config, this::peer, clock));
-        blocking = new BlockingWatch(queue.<RaftCallback>map(present -> present).orElse(stages), clock);
+            RaftCallback callback,
+            Optional<Executor> executor,
+            Executor pool,
+            ChargeLedger ledger,
+            LongSupplier clock) {
+        log = new RateLimitedLogger(CallbackChain.class, clock);
+        blocking = new BlockingWatch(clock);
+        stages = new StageWatch(LedgerCallback.wrap(callback, ledger), clock);
+        onExecutor = executor.map(present ->
+                new ExecutorCallback(blocking.ofIsIdRemoved(stages), blocking.ofExecute(present), pool, clock));
+        first = onExecutor.isPresent() ? onExecutor.get() : blocking.ofAllMethods(stages);
     }
 
-    /** Returns the callback for the transport, which must also use this object as its hooks. */
+    /** Returns the callback for the transport. */
     public RaftCallback first() {
-        return blocking;
-    }
-
-    /** Sets the peers whose counters and status the decorators update. Call before the transport starts. */
-    public void attach(PeerRegistry registry) {
-        peers = registry;
-    }
-
-    private Optional<Peer> peer(MemberId id) {
-        return Optional.ofNullable(peers).flatMap(registry -> registry.find(id));
+        return first;
     }
 
     /**
-     * Reports are passed on as tasks, not as calls, so that those still waiting for a slow node are coalesced. They go
-     * through the standard executor first, because they may originate inside {@code send}.
-     */
-    @Override
-    public Executor reportExecutor(Executor standard) {
-        Consumer<Runnable> target =
-                queue.<Consumer<Runnable>>map(present -> present::report).orElse(blocking::report);
-        return report -> standard.execute(() -> target.accept(report));
-    }
-
-    /** Warns of new mistakes, and updates the peers' status. Call from one timer, while the transport is running. */
-    public void check() {
-        blocking.check();
-        queue.ifPresent(CallbackQueue::check);
-        List<Peer> all = Optional.ofNullable(peers).map(PeerRegistry::all).orElse(List.of());
-        Map<MemberId, Instant> stalledStages = stages.check(all);
-        Optional<Instant> stalledExecutor = queue.flatMap(CallbackQueue::stalledSince);
-        for (Peer peer : all) {
-            Optional<Instant> stalledStage = Optional.ofNullable(stalledStages.get(peer.id()));
-            peer.stats().stalledSince(stalledStage.or(() -> stalledExecutor));
-        }
-    }
-
-    /**
-     * Drops the messages that wait for the application's executor, if it has one.
+     * Warns of new mistakes. Call from one timer, while the transport is running.
      *
-     * @param stopReceiving runs first in that case, so that no further message is acknowledged and then dropped
+     * @param peers the current peers and remotes
+     * @return since when a peer's messages have been waiting for the application, if that counts as a mistake
      */
-    public void close(Runnable stopReceiving) {
-        queue.ifPresent(present -> {
-            stopReceiving.run();
-            present.close();
-        });
+    public Function<MemberId, Optional<Instant>> check(Set<MemberId> peers) {
+        blocking.check();
+        Map<MemberId, Instant> stalledStages = stages.check(peers);
+        Optional<Instant> stalledExecutor = onExecutor.flatMap(this::checkExecutor);
+        return peer -> Optional.ofNullable(stalledStages.get(peer)).or(() -> stalledExecutor);
+    }
+
+    private Optional<Instant> checkExecutor(ExecutorCallback callback) {
+        long progress = callback.progress();
+        stalledChecks = callback.isBusy() && progress == checkedProgress ? stalledChecks + 1 : 0;
+        checkedProgress = progress;
+        if (stalledChecks == 0) {
+            lastProgress = Instant.now();
+        }
+        if (stalledChecks == STALL_CHECKS) {
+            log.warn(
+                    "the callback executor has not completed a call for {} s, so no message reaches Raft; a method"
+                            + " must not wait for other members (return a stage instead), and the executor needs a"
+                            + " free thread and must not discard tasks",
+                    STALL_SECONDS);
+        }
+        return stalledChecks >= STALL_CHECKS ? Optional.of(lastProgress) : Optional.empty();
+    }
+
+    /** Returns the callback that runs on the application's executor, if it has one. */
+    public Optional<ExecutorCallback> onExecutor() {
+        return onExecutor;
     }
 }

@@ -6,7 +6,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.raftpb.MessageType;
 import java.util.concurrent.CompletionStage;
 
 /** The base class of the decorators. Passes each call on unchanged. */
@@ -17,10 +16,9 @@ abstract class ForwardingCallback implements RaftCallback {
         this.next = next;
     }
 
-    /** Returns whether a message's stage pauses its stream. Proposals, snapshots and groups wait elsewhere. */
-    static boolean pausesStream(Envelope envelope) {
-        MessageType type = envelope.message().getType();
-        return envelope.group() == Envelope.NO_GROUP && type != MessageType.MsgProp && type != MessageType.MsgSnap;
+    @Override
+    public CompletionStage<Void> process(Envelope envelope) throws Exception {
+        return next.process(envelope);
     }
 
     @Override

@@ -1,47 +1,48 @@
 package dev.rafthttp.internal.callback;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.MessageSize;
+import dev.rafthttp.internal.queue.Dispatcher;
+import dev.rafthttp.internal.util.Stages;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The accepted messages of one peer and priority that wait for the node's executor. It never drops for lack of room,
- * but pauses the source.
+ * but pauses the source. An incomplete stage holds up the whole queue.
  *
- * <p>The consumer takes a batch, and then returns it with {@link #finish}. It holds the lock only to copy references. A
- * {@code MessageQueue} in this place was a quarter slower in {@code rafthttp-bench throughput --callback-executor}.
+ * <p>A turn takes a batch, and so holds the lock only to copy references. A {@code MessageQueue} in this place was a
+ * quarter slower in {@code rafthttp-bench throughput --callback-executor}.
  *
  * <p>Thread-safe. State is guarded by this object's monitor, which is not held while calling other code.
  */
-final class PeerQueue {
-    private static final int BATCH_MESSAGES = 256;
-
+final class PeerQueue implements CallbackExecutor.Source {
     /** The byte limit, which is lower if all queues together would exceed an eighth of the memory budget. */
     private static final long MAX_BYTES = 4 << 20;
 
+    private final CallbackExecutor executor;
+    private final boolean isBulk;
     private final MemoryBudget budget;
     private final int maxMessages;
-    private final Consumer<PeerQueue> onReady;
-    private final Consumer<Envelope> onDrop;
+    private final Dispatcher.Handler handler;
 
     @GuardedBy("this") private final Deque<Item> items = new ArrayDeque<>();
 
-    // These include the batch that the consumer has taken.
+    // These include the batch that a turn has taken.
     @GuardedBy("this") private int messages;
 
     @GuardedBy("this") private long bytes;
 
-    /** Whether the consumer has been notified, and has not found the queue empty since. */
+    /** Whether this queue waits for a turn or a stage, or is being delivered. */
     @GuardedBy("this") private boolean isClaimed;
 
     private volatile boolean closed;
@@ -50,26 +51,29 @@ final class PeerQueue {
      * @param bytes the memory that is charged for it
      * @param backpressure present if the message did not fit. Its source then remains charged for it, and waits
      */
-    record Item(Envelope envelope, long bytes, @Nullable CompletableFuture<Void> backpressure) {}
+    private record Item(
+            Envelope envelope, long bytes, @Nullable CompletableFuture<Void> backpressure) {}
 
-    /**
-     * @param onReady notifies the consumer, which must then call {@link #take}, {@link #finish} and {@link #release}
-     */
-    PeerQueue(MemoryBudget budget, int maxMessages, Consumer<PeerQueue> onReady, Consumer<Envelope> onDrop) {
+    PeerQueue(
+            CallbackExecutor executor,
+            boolean isBulk,
+            MemoryBudget budget,
+            int maxMessages,
+            Dispatcher.Handler handler) {
+        this.executor = executor;
+        this.isBulk = isBulk;
         this.budget = budget;
         this.maxMessages = maxMessages;
-        this.onReady = onReady;
-        this.onDrop = onDrop;
+        this.handler = handler;
     }
 
     /** Adds a message, and returns a stage that completes when its source may continue. */
     CompletionStage<Void> add(Envelope envelope) {
         long size = MessageSize.heapBytes(envelope.message());
-        long maxBytes = Math.min(MAX_BYTES, budget.maxBytes() / 16 / budget.peers());
         Item item;
         boolean wasClaimed;
         synchronized (this) {
-            item = messages < maxMessages && bytes + size <= maxBytes
+            item = messages < maxMessages && fits(size)
                     ? new Item(envelope, size, null)
                     : new Item(envelope, 0, new CompletableFuture<>());
             items.add(item);
@@ -82,16 +86,34 @@ final class PeerQueue {
         if (closed) {
             close();
         } else if (!wasClaimed) {
-            onReady.accept(this);
+            executor.add(this, isBulk);
         }
         return item.backpressure == null ? RaftCallback.ACCEPTED : item.backpressure;
     }
 
-    /** Removes the oldest messages. They count toward the limits until {@link #finish}. */
-    List<Item> take() {
-        return take(BATCH_MESSAGES);
+    @GuardedBy("this") private boolean fits(long size) {
+        return bytes + size <= Math.min(MAX_BYTES, budget.maxBytes() / 16 / budget.peers());
     }
 
+    @Override
+    public void deliver(CallbackExecutor.Turn turn) {
+        List<Item> batch = take(CallbackExecutor.BATCH_MESSAGES);
+        int delivered = 0;
+        CompletionStage<Void> accepted = RaftCallback.ACCEPTED;
+        try {
+            while (delivered < batch.size() && !closed) {
+                accepted = handler.process(batch.get(delivered++).envelope());
+                if (!turn.onDelivered() || !Stages.isDone(accepted)) {
+                    break;
+                }
+            }
+        } finally {
+            finish(batch, delivered);
+            accepted.whenComplete((done, failure) -> release());
+        }
+    }
+
+    /** Removes the oldest messages. They count toward the limits until they are freed. */
     private synchronized List<Item> take(int max) {
         List<Item> batch = new ArrayList<>(Math.min(max, items.size()));
         while (batch.size() < max && !items.isEmpty()) {
@@ -101,13 +123,17 @@ final class PeerQueue {
     }
 
     /** Frees the first {@code delivered} messages of a batch, and returns the others to the front of the queue. */
-    void finish(List<Item> batch, int delivered) {
+    private void finish(List<Item> batch, int delivered) {
         synchronized (this) {
             for (int i = batch.size() - 1; i >= delivered; i--) {
                 items.addFirst(batch.get(i));
             }
         }
         free(batch.subList(0, delivered));
+        CompletableFuture<Void> admitted = admitLast();
+        if (admitted != null) {
+            admitted.complete(null);
+        }
         if (closed) {
             close();
         }
@@ -130,26 +156,42 @@ final class PeerQueue {
         }
     }
 
-    /** Ends the consumer's claim. It is notified again as soon as there is a message. */
-    void release() {
+    /**
+     * Charges the message that has paused the source if it fits by now, and returns the stage to complete. A sidecar's
+     * session also carries heartbeats, so it must not stay paused until the whole queue is delivered.
+     */
+    private synchronized @Nullable CompletableFuture<Void> admitLast() {
+        Item last = items.peekLast();
+        if (last == null || last.backpressure == null || messages > maxMessages) {
+            return null;
+        }
+        long size = MessageSize.heapBytes(last.envelope.message());
+        if (!fits(size)) {
+            return null;
+        }
+        items.removeLast();
+        items.add(new Item(last.envelope, size, null));
+        bytes += size;
+        budget.charge(size);
+        return last.backpressure;
+    }
+
+    /** Asks for another turn if there are messages. Otherwise the next message does. */
+    private void release() {
         synchronized (this) {
             isClaimed = !items.isEmpty();
             if (!isClaimed) {
                 return;
             }
         }
-        onReady.accept(this);
-    }
-
-    boolean isClosed() {
-        return closed;
+        executor.add(this, isBulk);
     }
 
     /** Drops all queued and later messages. Idempotent. */
     void close() {
         closed = true;
         List<Item> dropped = take(Integer.MAX_VALUE);
-        dropped.forEach(item -> onDrop.accept(item.envelope));
+        dropped.forEach(item -> handler.dropped(item.envelope, DropReason.CLOSED));
         free(dropped);
     }
 }

@@ -3,13 +3,12 @@ package dev.rafthttp.internal.callback;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.queue.Dispatcher;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.MessageType;
 import java.time.Instant;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -48,7 +47,7 @@ final class StageWatch extends ForwardingCallback {
     @Override
     public CompletionStage<Void> process(Envelope envelope) throws Exception {
         CompletionStage<Void> accepted = next.process(envelope);
-        if (accepted != null && !Stages.isDone(accepted) && pausesStream(envelope)) {
+        if (accepted != null && !Stages.isDone(accepted) && Dispatcher.pausesStream(envelope)) {
             Pause pause = new Pause(envelope);
             pauses.add(pause);
             accepted.whenComplete((done, failure) -> pauses.remove(pause));
@@ -61,8 +60,8 @@ final class StageWatch extends ForwardingCallback {
      *
      * @return the start of each peer's oldest overdue stage
      */
-    Map<MemberId, Instant> check(List<Peer> peers) {
-        pauses.removeIf(pause -> peers.stream().noneMatch(peer -> peer.id().equals(pause.peer)));
+    Map<MemberId, Instant> check(Set<MemberId> peers) {
+        pauses.removeIf(pause -> !peers.contains(pause.peer));
         Map<MemberId, Instant> stalled = new HashMap<>();
         for (Pause pause : pauses) {
             if (++pause.checks >= CallbackChain.STALL_CHECKS) {

@@ -9,10 +9,10 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportStatus.Removal;
+import dev.rafthttp.internal.callback.ExecutorCallback;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
-import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.Interrupts;
@@ -44,12 +44,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class RaftReports {
     private static final Logger LOG = LoggerFactory.getLogger(RaftReports.class);
-
-    /**
-     * The maximum number of pending drop reports: one per 8 KiB of heap, up to 65,536. A limit is needed because a peer
-     * can report drops for any number of groups.
-     */
-    static final int MAX_WAITING_DROPS = (int) Math.min(1 << 16, MemoryBudget.HEAP_BYTES >> 13);
 
     /** The minimum time between two reports that the same peer is unreachable. */
     private static final long UNREACHABLE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -100,7 +94,7 @@ public final class RaftReports {
         Drop drop = new Drop(peer, group, reason);
         // Exempt drops for unknown peers from the limit. Only the local Raft node can cause them, and an unknown peer
         // is never reported as unreachable.
-        if (reason != DropReason.UNKNOWN_PEER && waitingDrops.size() >= MAX_WAITING_DROPS) {
+        if (reason != DropReason.UNKNOWN_PEER && waitingDrops.size() >= ExecutorCallback.MAX_WAITING_DROPS) {
             return waitingDrops.contains(drop);
         }
         if (waitingDrops.add(drop)) {

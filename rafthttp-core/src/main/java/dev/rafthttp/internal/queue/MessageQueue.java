@@ -121,22 +121,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
      * @return a stage that completes when the source may continue, because the message has been written or dropped
      */
     public CompletionStage<Void> put(QueuedMessage message) {
-        return put(message, false);
-    }
-
-    /** Adds a message like {@link #put}, but the stage always waits until the message is released or dropped. */
-    public CompletionStage<Void> submit(QueuedMessage message) {
-        return put(message, true);
-    }
-
-    /** Adds a message like {@link #submit}, but never drops it for lack of memory. Its source must account for it. */
-    public CompletionStage<Void> submitLossless(QueuedMessage message) {
-        message.droppable = false;
-        return submit(message);
-    }
-
-    private CompletionStage<Void> put(QueuedMessage message, boolean alwaysWaits) {
-        CompletionStage<Void> stage = add(message, alwaysWaits);
+        CompletionStage<Void> stage = add(message);
         budget.enforce(message.bytes);
         return stage;
     }
@@ -151,13 +136,13 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         return put(message);
     }
 
-    private CompletionStage<Void> add(QueuedMessage message, boolean alwaysWaits) {
+    private CompletionStage<Void> add(QueuedMessage message) {
         DropReason reason;
         synchronized (this) {
             reason = rejection;
             if (reason == null) {
                 Flow flow = queue.flowOf(message.envelope());
-                if (alwaysWaits || isFull(flow, message)) {
+                if (isFull(flow, message)) {
                     message.backpressure = new CompletableFuture<>();
                     if (!message.droppable) {
                         message.bytes = 0;
@@ -254,6 +239,17 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         inFlight.add(dequeued);
         recordProgress();
         return dequeued;
+    }
+
+    /** Dequeues one message that was {@linkplain #offer offered}, and releases its memory at once. */
+    synchronized @Nullable Envelope take() {
+        QueuedMessage next = queue.poll(Integer.MAX_VALUE, true);
+        if (next == null) {
+            return null;
+        }
+        messages.setRelease(queue.messages());
+        charge(-next.bytes);
+        return next.envelope();
     }
 
     /**

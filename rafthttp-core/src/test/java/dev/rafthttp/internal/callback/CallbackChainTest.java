@@ -6,6 +6,7 @@ import static dev.rafthttp.raftpb.MessageType.MsgProp;
 import static dev.rafthttp.raftpb.MessageType.MsgSnap;
 import static dev.rafthttp.raftpb.MessageType.MsgVote;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
@@ -18,9 +19,11 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
+import dev.rafthttp.internal.peer.receive.TestStream;
+import dev.rafthttp.internal.util.SelectorThread;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -28,10 +31,12 @@ import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.ManualExecutor;
 import java.io.IOException;
 import java.net.URI;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -50,6 +55,10 @@ class CallbackChainTest {
     private static final int QUEUE_MESSAGES = 100;
     private static final int BUDGET_BYTES = 8 << 20;
 
+    private static final Executor FULL = task -> {
+        throw new RejectedExecutionException("saturated");
+    };
+
     private final TransportConfig config = TestConfig.of(new MemberId(1), new ClusterId(1))
             .queue(QUEUE_MESSAGES, BUDGET_BYTES)
             .build();
@@ -57,22 +66,19 @@ class CallbackChainTest {
     private final ManualExecutor raftThread = new ManualExecutor();
     private final List<String> calls = new ArrayList<>();
     private RaftCallback raft = envelope -> RaftCallback.ACCEPTED;
-    private boolean rejects;
+    private final ManualExecutor pool = new ManualExecutor();
+    private Executor executor = raftThread;
     private long nanos;
+    private Optional<Instant> stalledSince = Optional.empty();
     private CallbackChain chain;
     private PeerEnvironment environment;
     private Peer peer;
 
     CallbackChainTest() {
-        start(Optional.of(task -> {
-            if (rejects) {
-                throw new RejectedExecutionException("saturated");
-            }
-            raftThread.execute(task);
-        }));
+        start(Optional.of(task -> executor.execute(task)));
     }
 
-    private void start(Optional<Executor> executor) {
+    private void start(Optional<Executor> callbackExecutor) {
         RaftCallback recording = new RaftCallback() {
             @Override
             public CompletionStage<Void> process(Envelope envelope) throws Exception {
@@ -86,39 +92,18 @@ class CallbackChainTest {
                 calls.add("unreachable " + id);
             }
         };
-        chain = new CallbackChain(recording, executor, config, () -> nanos);
+        chain = new CallbackChain(
+                recording, callbackExecutor, pool, config.memory().ledger(), () -> nanos);
         environment = new PeerEnvironment(
-                config, chain.first(), new VirtualScheduler(), Runnable::run, new Random(1), List.of(), chain);
+                config,
+                chain.first(),
+                new VirtualScheduler(),
+                Runnable::run,
+                new Random(1),
+                List.of(),
+                TransportHooks.NONE);
         peer = new Peer(
                 environment, PEER, List.of(URI.create("http://peer:1")), Dialect.PUSH, false, (url, m, outcome) -> {});
-        chain.attach(new OnePeer(peer));
-    }
-
-    private record OnePeer(Peer peer) implements PeerRegistry {
-        @Override
-        public Optional<Peer> find(MemberId id) {
-            return Optional.of(peer);
-        }
-
-        @Override
-        public List<Peer> all() {
-            return List.of(peer);
-        }
-
-        @Override
-        public boolean registerRemote(MemberId id, List<URI> urls, Dialect dialect, boolean isGuess) {
-            return true;
-        }
-
-        @Override
-        public List<URI> advertisedUrls() {
-            return List.of();
-        }
-
-        @Override
-        public boolean isRunning() {
-            return true;
-        }
     }
 
     @AfterEach
@@ -126,18 +111,41 @@ class CallbackChainTest {
         log.close();
     }
 
-    @Test
-    void shouldDeliverAccumulatedMessagesInOrderInOneTask() throws Exception {
+    @ParameterizedTest
+    @CsvSource({"0, MsgApp", "0, MsgProp", "0, MsgHeartbeat", "7, MsgApp", "7, MsgHeartbeat"})
+    void shouldDeliverAccumulatedMessagesInOrderInOneTask(long group, MessageType type) throws Exception {
         for (int i = 1; i <= 3; i++) {
-            assertThat(receive(MsgApp, i)).isCompleted();
+            assertThat(receive(group, type, i, 1)).isCompleted();
         }
 
         assertThat(calls).isEmpty();
-        raftThread.runNext();
+        runOneTurn();
 
-        assertThat(calls).containsExactly("MsgApp 1", "MsgApp 2", "MsgApp 3");
-        assertThat(raftThread.pending()).isZero();
+        assertThat(calls).containsExactly(type + " 1", type + " 2", type + " 3");
+        assertThat(raftThread.pending() + pool.pending()).isZero();
         assertThat(config.memory().usedBytes()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, MsgApp", "0, MsgProp", "7, MsgApp"})
+    void shouldNeverSubmitFromRaftThread(long group, MessageType type) throws Exception {
+        CompletableFuture<Void> stored = new CompletableFuture<>();
+        raft = envelope -> {
+            nanos += TimeUnit.MILLISECONDS.toNanos(5);
+            return envelope.message().getIndex() == 2 ? stored : RaftCallback.ACCEPTED;
+        };
+        for (int i = 1; i <= 3; i++) {
+            receive(group, type, i, 1);
+        }
+
+        runOneTurn();
+        assertThat(raftThread.pending()).isZero();
+        runAll();
+        stored.complete(null);
+        assertThat(raftThread.pending()).isZero();
+
+        runAll();
+        assertThat(calls).hasSize(3);
     }
 
     @Test
@@ -152,7 +160,7 @@ class CallbackChainTest {
         receive(MsgApp, 1);
         receive(MsgApp, 2);
 
-        raftThread.runAll();
+        runAll();
 
         assertThat(calls).containsExactly("MsgApp 1", "unreachable 2", "MsgVote 9", "MsgApp 2");
     }
@@ -170,10 +178,10 @@ class CallbackChainTest {
         receive(group, MsgApp, 1, 1);
         receive(group, MsgApp, 2, 1);
 
-        raftThread.runAll();
+        runAll();
 
-        assertThat(calls.indexOf("MsgApp 1")).isEqualTo(CallbackQueue.MAX_OVERTAKES);
-        assertThat(calls.indexOf("MsgApp 2")).isEqualTo(2 * CallbackQueue.MAX_OVERTAKES + 1);
+        assertThat(calls.indexOf("MsgApp 1")).isEqualTo(CallbackExecutor.MAX_OVERTAKES);
+        assertThat(calls.indexOf("MsgApp 2")).isEqualTo(2 * CallbackExecutor.MAX_OVERTAKES + 1);
     }
 
     @Test
@@ -184,9 +192,10 @@ class CallbackChainTest {
         };
         receive(MsgApp, 1);
         receive(MsgApp, 2);
+        pool.runAll();
         raftThread.execute(() -> calls.add("tick"));
 
-        raftThread.runAll();
+        runAll();
 
         assertThat(calls).containsExactly("MsgApp 1", "tick", "MsgApp 2");
     }
@@ -204,8 +213,14 @@ class CallbackChainTest {
         assertThat(config.memory().usedBytes()).isLessThanOrEqualTo(BUDGET_BYTES / 8);
         assertThat(receive(MsgHeartbeat, 0)).isCompleted();
 
-        raftThread.runAll();
-        assertThat(room).isCompleted();
+        raft = envelope -> {
+            nanos += TimeUnit.MILLISECONDS.toNanos(5);
+            return RaftCallback.ACCEPTED;
+        };
+        runOneTurn();
+        runOneTurn();
+        assertThat(room).as("room for one more message").isCompleted();
+        runAll();
         assertThat(calls).hasSize(received + 1);
     }
 
@@ -215,13 +230,13 @@ class CallbackChainTest {
         raft = envelope -> envelope.message().getIndex() == 1 ? stored : RaftCallback.ACCEPTED;
         receive(MsgApp, 1);
         receive(MsgApp, 2);
-        raftThread.runAll();
+        runAll();
         receive(MsgVote, 3);
-        raftThread.runAll();
+        runAll();
         assertThat(calls).containsExactly("MsgApp 1", "MsgVote 3");
 
         stored.complete(null);
-        raftThread.runAll();
+        runAll();
 
         assertThat(calls).endsWith("MsgApp 2");
     }
@@ -234,26 +249,55 @@ class CallbackChainTest {
         receive(MsgApp, 1);
         receive(MsgApp, 2);
 
-        raftThread.runAll();
+        runAll();
 
         assertThat(calls).hasSize(2);
         assertThat(log.warnings()).containsExactly("Raft failed to process MsgApp from peer 2 (msgapp lane)");
     }
 
     @Test
-    void shouldPassOnStagesOfProposalsSnapshotsAndGroupsWithoutHoldingOthers() throws Exception {
+    void shouldHoldOnlyOwnProposalsOrGroupWhileStageIsIncomplete() throws Exception {
+        CompletableFuture<Void> leader = new CompletableFuture<>();
+        raft = envelope -> envelope.message().getIndex() == 0 ? leader : RaftCallback.ACCEPTED;
+        receive(MsgProp, 0);
+        receive(MsgProp, 2);
+        receive(7, MsgApp, 0, 1);
+        receive(7, MsgApp, 3, 1);
+        receive(8, MsgApp, 4, 1);
+        receive(MsgApp, 1);
+
+        runAll();
+        assertThat(calls).containsExactlyInAnyOrder("MsgProp 0", "MsgApp 0", "MsgApp 4", "MsgApp 1");
+
+        leader.complete(null);
+        runAll();
+        assertThat(calls).contains("MsgProp 2", "MsgApp 3");
+    }
+
+    @Test
+    void shouldCoalesceReportsThatWaitForExecutor() {
+        for (int i = 0; i < 3; i++) {
+            environment.reports().unreachable(PEER);
+        }
+
+        runAll();
+
+        assertThat(calls).containsExactly("unreachable 2");
+    }
+
+    @Test
+    void shouldPassOnStagesOfPostsAndSnapshotsWithoutHoldingOthers() throws Exception {
         CompletableFuture<Void> leader = new CompletableFuture<>();
         raft = envelope -> envelope.message().getIndex() == 0 ? leader : RaftCallback.ACCEPTED;
         List<CompletableFuture<Void>> stages = List.of(
-                receive(MsgProp, 0),
-                receive(7, MsgApp, 0, 1),
+                post(MsgProp, 0),
                 chain.first().processSnapshot(envelope(0, MsgSnap, 0, 1)).toCompletableFuture());
         receive(MsgApp, 1);
 
-        raftThread.runAll();
+        runAll();
         check(2 * CallbackChain.STALL_CHECKS);
 
-        assertThat(calls).hasSize(4).contains("MsgApp 1");
+        assertThat(calls).hasSize(3).contains("MsgApp 1");
         assertThat(stages).noneMatch(CompletableFuture::isDone);
         assertThat(log.warnings()).isEmpty();
         leader.completeExceptionally(new IOException("no leader"));
@@ -268,7 +312,7 @@ class CallbackChainTest {
         receive(MsgApp, 1);
 
         assertThat(config.memory().usedBytes()).isLessThanOrEqualTo(BUDGET_BYTES);
-        raftThread.runAll();
+        runAll();
         assertThat(calls).contains("MsgApp 1").hasSize((int) (101 - dropped(DropReason.BACKLOG_FULL)));
     }
 
@@ -280,7 +324,7 @@ class CallbackChainTest {
         config.memory().charge(2 * BUDGET_BYTES);
         receive(MsgProp, 0);
         config.memory().release(2 * BUDGET_BYTES);
-        raftThread.runAll();
+        runAll();
 
         assertThat(calls).containsExactly("MsgSnap 5");
         assertThat(snapshot).isCompleted();
@@ -289,52 +333,78 @@ class CallbackChainTest {
     @Test
     void shouldDeliverReportsButNoMessagesAfterClose() throws Exception {
         receive(MsgApp, 1);
-        CompletableFuture<Void> proposal = receive(MsgProp, 2);
+        CompletableFuture<Void> proposal = post(MsgProp, 2);
 
-        chain.close(() -> environment.node().replace(null));
+        chain.onExecutor().orElseThrow().close();
         environment.reports().unreachable(PEER);
-        raftThread.runAll();
+        runAll();
+        peer.close();
+        runAll();
 
         assertThat(calls).containsExactly("unreachable 2");
         assertThat(proposal).isCompletedExceptionally();
         assertThat(dropped(DropReason.CLOSED)).isOne();
-        assertThat(environment.node().recipient().isAttached()).isFalse();
         assertThat(config.memory().usedBytes()).isZero();
     }
 
     @Test
     void shouldDeliverLastReportsWhenExecutorIsShutDownDuringSlowCall() throws Exception {
         raft = envelope -> {
-            chain.close(() -> environment.node().replace(null));
+            chain.onExecutor().orElseThrow().close();
             environment.reports().unreachable(PEER);
-            rejects = true;
+            executor = FULL;
             nanos += TimeUnit.SECONDS.toNanos(1);
             return RaftCallback.ACCEPTED;
         };
         receive(MsgApp, 1);
 
-        raftThread.runAll();
+        runAll();
 
         assertThat(calls).containsExactly("MsgApp 1", "unreachable 2");
         assertThat(log.warnings()).isEmpty();
     }
 
-    @Test
-    void shouldDropMessagesAndKeepReportsWhileExecutorRejectsTasks() throws Exception {
-        rejects = true;
-        assertThat(receive(MsgApp, 1)).isCompleted();
-        assertThat(receive(MsgProp, 2)).isCompletedExceptionally();
+    @ParameterizedTest
+    @CsvSource({"false, saturated", "true, CallerRunsPolicy"})
+    void shouldKeepMessagesAndRetryWhileExecutorIsFull(boolean runsInCaller, String warning) throws Exception {
+        executor = runsInCaller ? Runnable::run : FULL;
+        receive(MsgApp, 1);
+        receive(MsgProp, 2);
         environment.reports().unreachable(PEER);
-        assertThat(log.warnings()).singleElement().asString().contains("executor rejected a task", "saturated");
+        for (int attempt = 0; attempt < 3; attempt++) {
+            await().until(() -> pool.pending() > 0);
+            pool.runNext();
+        }
+        assertThat(calls).isEmpty();
+        assertThat(log.warnings()).singleElement().asString().contains("callback executor", warning);
 
-        rejects = false;
-        check(1);
-        raftThread.runAll();
-        assertThat(calls).containsExactly("unreachable 2");
+        executor = raftThread;
+        await().until(() -> pool.pending() > 0);
+        runAll();
 
-        receive(MsgApp, 3);
-        raftThread.runAll();
-        assertThat(calls).endsWith("MsgApp 3");
+        assertThat(calls).containsExactly("unreachable 2", "MsgApp 1", "MsgProp 2");
+    }
+
+    @Test
+    void shouldStopRetryingWhenClosed() throws Exception {
+        executor = FULL;
+        receive(MsgApp, 1);
+        pool.runNext();
+
+        chain.onExecutor().orElseThrow().close();
+        await().until(() -> pool.pending() > 0);
+        pool.runNext();
+
+        assertThat(chain.onExecutor().orElseThrow().isBusy()).isFalse();
+    }
+
+    @Test
+    void shouldNameExecutorWhenItBlocksSelectorThread() {
+        executor = task -> check(3);
+
+        SelectorThread.runTurn(() -> receive(MsgApp, 1));
+
+        assertThat(log.warnings()).singleElement().asString().contains("execute method has blocked transport thread");
     }
 
     @ParameterizedTest
@@ -346,18 +416,18 @@ class CallbackChainTest {
         CompletableFuture<Void> forgotten = new CompletableFuture<>();
         raft = envelope -> forgotten;
         receive(MsgApp, 1);
-        raftThread.runAll();
+        runAll();
 
         check(CallbackChain.STALL_CHECKS - 1);
         assertThat(log.warnings()).isEmpty();
-        assertThat(peer.status().stalledSince()).isEmpty();
+        assertThat(stalledSince).isEmpty();
         check(100);
         assertThat(log.warnings()).singleElement().asString().contains("MsgApp from peer 2", "complete the stage");
-        assertThat(peer.status().stalledSince()).isPresent();
+        assertThat(stalledSince).isPresent();
 
         forgotten.complete(null);
         check(1);
-        assertThat(peer.status().stalledSince()).isEmpty();
+        assertThat(stalledSince).isEmpty();
     }
 
     @Test
@@ -370,7 +440,7 @@ class CallbackChainTest {
             receive(MsgApp, i);
         }
         for (int i = 0; i < QUEUE_MESSAGES / 2; i++) {
-            raftThread.runNext();
+            runOneTurn();
             check(2);
         }
         assertThat(log.warnings()).isEmpty();
@@ -378,11 +448,11 @@ class CallbackChainTest {
         check(100);
 
         assertThat(log.warnings()).singleElement().asString().contains("executor has not completed a call");
-        assertThat(peer.status().stalledSince()).isPresent();
+        assertThat(stalledSince).isPresent();
 
-        raftThread.runNext();
+        runOneTurn();
         check(1);
-        assertThat(peer.status().stalledSince()).isEmpty();
+        assertThat(stalledSince).isEmpty();
     }
 
     @Test
@@ -408,7 +478,7 @@ class CallbackChainTest {
     private void check(long times) {
         LongStream.range(0, times).forEach(any -> {
             nanos += CallbackChain.CHECK_INTERVAL.toNanos();
-            chain.check();
+            stalledSince = chain.check(Set.of(PEER)).apply(PEER);
         });
     }
 
@@ -416,12 +486,32 @@ class CallbackChainTest {
         return peer.status().lanes().get(Lane.MSGAPP).dropped().getOrDefault(reason, 0L);
     }
 
-    private CompletableFuture<Void> receive(MessageType type, long index) throws Exception {
+    private CompletableFuture<Void> receive(MessageType type, long index) {
         return receive(Envelope.NO_GROUP, type, index, 1);
     }
 
-    private CompletableFuture<Void> receive(long group, MessageType type, long index, int entryBytes) throws Exception {
-        return chain.first().process(envelope(group, type, index, entryBytes)).toCompletableFuture();
+    private CompletableFuture<Void> receive(long group, MessageType type, long index, int entryBytes) {
+        Lane lane = group == Envelope.NO_GROUP ? Lane.of(type) : Lane.inGroup(type);
+        return TestStream.receive(peer, lane, envelope(group, type, index, entryBytes))
+                .toCompletableFuture();
+    }
+
+    private CompletableFuture<Void> post(MessageType type, long index) throws Exception {
+        return chain.first()
+                .process(envelope(Envelope.NO_GROUP, type, index, 1))
+                .toCompletableFuture();
+    }
+
+    private void runOneTurn() {
+        pool.runAll();
+        raftThread.runNext();
+    }
+
+    private void runAll() {
+        while (pool.pending() + raftThread.pending() > 0) {
+            pool.runAll();
+            raftThread.runAll();
+        }
     }
 
     private static Envelope envelope(long group, MessageType type, long index, int entryBytes) {
@@ -431,6 +521,8 @@ class CallbackChainTest {
                 group,
                 Message.newBuilder()
                         .setType(type)
+                        .setFrom(2)
+                        .setTo(1)
                         .setIndex(index)
                         .addEntries(entry)
                         .build());

@@ -243,7 +243,7 @@ public class PostFuzzTest {
         return Stubs.of(PeerRegistry.class, (method, args) -> switch (method) {
             case "find" -> Optional.of(KNOWN).filter(peer -> peer.id().equals(args[0]));
             case "isRunning" -> true;
-            case "introduced" -> true;
+            case "registerRemote" -> true;
             case "all" -> List.of(KNOWN);
             default -> throw new AssertionError(method);
         });

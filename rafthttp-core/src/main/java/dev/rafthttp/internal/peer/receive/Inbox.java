@@ -5,6 +5,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.callback.ExecutorCallback;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.common.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
@@ -12,7 +13,8 @@ import dev.rafthttp.internal.peer.common.PeerEvents;
 import dev.rafthttp.internal.peer.common.RestartDetector;
 import dev.rafthttp.internal.protocol.MessageRules;
 import dev.rafthttp.internal.protocol.RemovalCheck;
-import dev.rafthttp.internal.queue.GroupDispatcher;
+import dev.rafthttp.internal.queue.DirectDispatcher;
+import dev.rafthttp.internal.queue.Dispatcher;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.Interrupts;
@@ -35,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  * wait in a bounded backlog instead, so that reading continues. The proposal backlog corresponds to etcd's {@code
  * propc}. Raft does not accept proposals while there is no leader, so waiting proposals must not block the votes that
  * would elect one.
+ *
+ * <p>If the node has an executor, every message waits for it in one of the queues of this peer's {@link Dispatcher}.
  */
 public final class Inbox {
     private final PeerEnvironment environment;
@@ -45,8 +49,8 @@ public final class Inbox {
     private final Consumer<Envelope> backlogFull;
     private volatile boolean closed;
 
-    /** The backlog of the last node that needed one. Replaced with this object's lock held. */
-    private volatile @Nullable Backlog backlog;
+    /** The queues of the last node that needed any. Replaced with this object's lock held. */
+    private volatile @Nullable NodeQueues queues;
 
     /** @param backlogFull receives each group message that does not fit in the backlog */
     public Inbox(
@@ -80,31 +84,39 @@ public final class Inbox {
             return null;
         }
         restarts.nodeActive();
-        boolean isInGroup = envelope.group() != Envelope.NO_GROUP;
-        if (!isInGroup && envelope.message().getType() != MessageType.MsgProp) {
-            return process(recipient, lane, envelope);
+        RaftCallback node = nodeOf(recipient, lane, envelope);
+        if (node == null) {
+            return null;
         }
-        Backlog current = backlog;
+        if (!(node instanceof ExecutorCallback) && Dispatcher.pausesStream(envelope)) {
+            try {
+                return process(recipient, node, lane, envelope);
+            } finally {
+                Interrupts.clear();
+            }
+        }
+        NodeQueues current = queues;
         if (current == null || !current.recipient.equals(recipient)) {
-            current = openBacklog(recipient);
+            current = openQueues(recipient, node);
         }
+        CompletionStage<Void> accepted = current.dispatcher.dispatch(envelope);
         // Always treat a group's message as accepted. The backlog counts its own drops, which can occur long after the
         // message has been acknowledged.
-        return current.dispatcher.dispatch(envelope) || isInGroup ? RaftCallback.ACCEPTED : null;
+        return accepted == null && envelope.group() != Envelope.NO_GROUP ? RaftCallback.ACCEPTED : accepted;
     }
 
-    /** Returns the recipient's backlog, which is closed if the node has detached or the peer is closed. */
-    private Backlog openBacklog(Recipient recipient) {
-        Backlog opened = new Backlog(recipient);
-        Backlog stale = opened;
+    /** Returns the recipient's queues, which are closed if the node has detached or the peer is closed. */
+    private NodeQueues openQueues(Recipient recipient, RaftCallback node) {
+        NodeQueues opened = new NodeQueues(recipient, node);
+        NodeQueues stale = opened;
         synchronized (this) {
-            Backlog current = backlog;
+            NodeQueues current = queues;
             if (current != null && current.recipient.equals(recipient)) {
                 return current;
             }
             if (recipient.isAttached() && !closed) {
                 stale = current;
-                backlog = opened;
+                queues = opened;
             }
         }
         if (stale != null) {
@@ -143,20 +155,14 @@ public final class Inbox {
         return Objects.requireNonNull(result, "RaftCallback.process returned null");
     }
 
-    /** Passes a message to Raft. Returns null if it was dropped instead. */
-    private @Nullable CompletionStage<Void> process(Recipient recipient, Lane lane, Envelope envelope) {
-        RaftCallback node = nodeOf(recipient, lane, envelope);
-        if (node == null) {
-            return null;
-        }
+    /** Passes a message to Raft. */
+    private CompletionStage<Void> process(Recipient recipient, RaftCallback node, Lane lane, Envelope envelope) {
         MessageType type = envelope.message().getType();
         CompletionStage<Void> accepted;
         try {
             accepted = requireStage(node.process(envelope));
         } catch (Exception | Error e) {
             return failed(recipient, lane, type, e);
-        } finally {
-            Interrupts.clear();
         }
         if (Stages.isDone(accepted)) {
             return RaftCallback.ACCEPTED;
@@ -184,30 +190,41 @@ public final class Inbox {
     }
 
     /** The messages that wait for one node. Failures never close the stream, because other groups share it. */
-    private final class Backlog implements GroupDispatcher.Handler {
+    private final class NodeQueues implements Dispatcher.Handler {
         private final Recipient recipient;
-        private final GroupDispatcher dispatcher;
+        private final Dispatcher dispatcher;
 
-        Backlog(Recipient recipient) {
+        NodeQueues(Recipient recipient, RaftCallback node) {
+            int maxMessages = environment.config().capacities().queueMessages();
             this.recipient = recipient;
-            this.dispatcher = new GroupDispatcher(
-                    environment.memory(),
-                    environment.config().capacities().queueMessages(),
-                    environment.scheduler()::nanoTime,
-                    environment.executor(),
-                    this);
+            this.dispatcher = node instanceof ExecutorCallback onExecutor
+                    ? onExecutor.newDispatcher(environment.memory(), maxMessages, this)
+                    : new DirectDispatcher(
+                            environment.memory(),
+                            maxMessages,
+                            environment.scheduler()::nanoTime,
+                            environment.executor(),
+                            this);
         }
 
         @Override
         public CompletionStage<Void> process(Envelope envelope) {
             Lane lane = laneOf(envelope);
             MessageType type = envelope.message().getType();
+            RaftCallback node = nodeOf(recipient, lane, envelope);
+            if (node == null) {
+                return RaftCallback.ACCEPTED;
+            }
             CompletionStage<Void> accepted;
             try {
-                accepted = Objects.requireNonNullElse(
-                        Inbox.this.process(recipient, lane, envelope), RaftCallback.ACCEPTED);
+                RaftCallback target = node instanceof ExecutorCallback onExecutor ? onExecutor.target() : node;
+                accepted = Inbox.this.process(recipient, target, lane, envelope);
             } catch (Error reported) {
                 accepted = CompletableFuture.failedStage(reported);
+            }
+            // An interrupt on the node's executor belongs to the node.
+            if (!(node instanceof ExecutorCallback)) {
+                Interrupts.clear();
             }
             return Stages.isDone(accepted)
                     ? accepted
@@ -230,9 +247,8 @@ public final class Inbox {
         }
 
         private static Lane laneOf(Envelope envelope) {
-            return envelope.group() == Envelope.NO_GROUP
-                    ? Lane.MESSAGE
-                    : Lane.inGroup(envelope.message().getType());
+            MessageType type = envelope.message().getType();
+            return envelope.group() == Envelope.NO_GROUP ? Lane.of(type) : Lane.inGroup(type);
         }
     }
 
@@ -242,9 +258,9 @@ public final class Inbox {
 
     /** Drops the backlog if its node has detached or the peer is closed. */
     public void discardStaleBacklog() {
-        Backlog current;
+        NodeQueues current;
         synchronized (this) {
-            current = backlog;
+            current = queues;
         }
         if (current != null && (closed || !current.recipient.isAttached())) {
             current.dispatcher.close();

@@ -27,6 +27,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.stream.LongStream;
 
@@ -58,6 +60,8 @@ final class Cluster implements AutoCloseable {
 
     /** The hub, followed by the peers. */
     private final List<Member> members = new ArrayList<>();
+
+    private final ExecutorService raftThread = Executors.newSingleThreadExecutor();
 
     private volatile boolean hasStalled;
 
@@ -151,6 +155,11 @@ final class Cluster implements AutoCloseable {
             Address address = peerAddresses.get(i);
             JettyRaftTransport.Builder peer = builder(address, scenario.dialect(), limit)
                     .peer(hubAddress.id(), hubAddress.frontend().toString());
+            // The queues of a stalled member's executor would absorb the flood that is meant for the process under
+            // test.
+            if (scenario.peers().get(i) == Stall.NONE && i % 2 == 0) {
+                peer.callbackExecutor(raftThread);
+            }
             members.add(new LibraryMember(address.id(), scenario.peers().get(i), peer));
         }
     }
@@ -247,5 +256,6 @@ final class Cluster implements AutoCloseable {
     public void close() {
         subject.close();
         members.parallelStream().forEach(Member::close);
+        raftThread.shutdown();
     }
 }

@@ -21,13 +21,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-class GroupDispatcherTest implements GroupDispatcher.Handler {
+class DirectDispatcherTest implements Dispatcher.Handler {
     private final CompletableFuture<Void> held = new CompletableFuture<>();
     private final Map<Long, Supplier<CompletionStage<Void>>> script = new HashMap<>(Map.of(1L, () -> held));
     private final List<Long> processed = new ArrayList<>();
     private final List<String> dropped = new ArrayList<>();
     private final Queue<Runnable> tasks = new ArrayDeque<>();
-    private GroupDispatcher dispatcher = new GroupDispatcher(MemoryBudget.unlimited(), 2, () -> 0, tasks::add, this);
+    private DirectDispatcher dispatcher = new DirectDispatcher(MemoryBudget.unlimited(), 2, () -> 0, tasks::add, this);
 
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
@@ -43,7 +43,7 @@ class GroupDispatcherTest implements GroupDispatcher.Handler {
 
     private boolean dispatch(long group, MessageType type, long index) {
         Message message = Message.newBuilder().setType(type).setIndex(index).build();
-        return dispatcher.dispatch(new Envelope(new MemberId(1), group, message));
+        return dispatcher.dispatch(new Envelope(new MemberId(1), group, message)) != null;
     }
 
     private void dispatchApps(long first, long last) {
@@ -72,7 +72,7 @@ class GroupDispatcherTest implements GroupDispatcher.Handler {
     @Test
     void shouldDropMessagesForOtherGroupsWhileTooManyGroupsAreStalled() {
         MemoryBudget budget = new MemoryBudget(1 << 20);
-        dispatcher = new GroupDispatcher(budget, 2, () -> 0, tasks::add, this);
+        dispatcher = new DirectDispatcher(budget, 2, () -> 0, tasks::add, this);
         long limit = budget.maxTrackedGroups();
         for (long group = 1; group <= limit; group++) {
             assertThat(dispatch(group, MessageType.MsgHeartbeat, 1)).isTrue();
