@@ -26,16 +26,16 @@ type raftNode struct{ *node }
 
 func (r raftNode) Process(_ context.Context, m *raftpb.Message) error {
 	switch m.GetType() {
-	case raftpb.MsgApp:
+	case raftpb.MsgApp, raftpb.MsgProp:
 		var stamp []byte
 		if len(m.Entries) > 0 {
 			stamp = m.Entries[0].Data
 		}
-		r.arrived(app, stamp)
+		r.step(app, stamp)
 	case raftpb.MsgHeartbeat:
-		r.arrived(heartbeat, m.Context)
+		r.step(heartbeat, m.Context)
 	default:
-		r.arrived(other, nil)
+		r.step(other, nil)
 	}
 	return nil
 }
@@ -62,6 +62,15 @@ func newMsgApp(first uint64, count, size int, at int64) message {
 	from, to := uint64(sender), uint64(receiver)
 	return &raftpb.Message{Type: raftpb.MsgApp.Enum(), From: &from, To: &to, Term: &term, LogTerm: &term, Index: &first,
 		Commit: &first, Entries: entries}
+}
+
+func newMsgProp(count, size int, at int64) message {
+	entries := make([]*raftpb.Entry, count)
+	for i := range entries {
+		entries[i] = &raftpb.Entry{Data: stamped(size, at)}
+	}
+	from, to := uint64(sender), uint64(receiver)
+	return &raftpb.Message{Type: raftpb.MsgProp.Enum(), From: &from, To: &to, Entries: entries}
 }
 
 func unmarshal(bytes []byte) message {

@@ -28,16 +28,16 @@ type raftNode struct{ *node }
 
 func (r raftNode) Process(_ context.Context, m raftpb.Message) error {
 	switch m.Type {
-	case raftpb.MsgApp:
+	case raftpb.MsgApp, raftpb.MsgProp:
 		var stamp []byte
 		if len(m.Entries) > 0 {
 			stamp = m.Entries[0].Data
 		}
-		r.arrived(app, stamp)
+		r.step(app, stamp)
 	case raftpb.MsgHeartbeat:
-		r.arrived(heartbeat, m.Context)
+		r.step(heartbeat, m.Context)
 	default:
-		r.arrived(other, nil)
+		r.step(other, nil)
 	}
 	return nil
 }
@@ -60,6 +60,14 @@ func newMsgApp(first uint64, count, size int, at int64) message {
 	}
 	return raftpb.Message{Type: raftpb.MsgApp, From: sender, To: receiver, Term: 1, LogTerm: 1, Index: first,
 		Commit: first, Entries: entries}
+}
+
+func newMsgProp(count, size int, at int64) message {
+	entries := make([]raftpb.Entry, count)
+	for i := range entries {
+		entries[i] = raftpb.Entry{Data: stamped(size, at)}
+	}
+	return raftpb.Message{Type: raftpb.MsgProp, From: sender, To: receiver, Entries: entries}
 }
 
 func unmarshal(bytes []byte) (m message) {

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -28,14 +29,10 @@ import picocli.CommandLine.Spec;
         description = "Compare rafthttp with other transports and print medians and ratios as Markdown.",
         mixinStandardHelpOptions = true)
 final class Compare implements Callable<Integer> {
-    private static final List<String> PEERS = List.of(
-            GoPeer.NEWEST.toString(),
-            GoPeer.V3_4.toString(),
-            Carrier.GRPC.toString(),
-            Carrier.TCP.toString(),
-            Variant.EXECUTOR.toString(),
-            Variant.NO_CHECKSUMS.toString(),
-            Variant.NO_COMPRESSION.toString());
+    private static final List<String> PEERS = Stream.concat(
+                    Stream.of(GoPeer.NEWEST, GoPeer.V3_4, Carrier.GRPC, Carrier.TCP), Stream.of(Variant.values()))
+            .map(Object::toString)
+            .toList();
 
     @Spec
     private CommandSpec spec;
@@ -52,7 +49,8 @@ final class Compare implements Callable<Integer> {
     @Option(
             names = "--peers",
             split = ",",
-            description = "comma-separated transports to compare with: go, go-3.4, grpc, tcp, executor, no-checksums,"
+            description = "comma-separated transports to compare with: go, go-3.4, grpc, tcp, executor,"
+                    + " executor-proposals, executor-groups, go-executor, go-executor-proposals, no-checksums,"
                     + " no-compression, or none (default all)")
     private List<String> peers = PEERS;
 

@@ -32,17 +32,22 @@ final class LinkOptions {
             description = "run rafthttp's callback on a thread of its own, as the guide recommends")
     private boolean hasCallbackExecutor;
 
+    @Option(names = "--groups", description = "spread rafthttp's messages over this many Raft groups (default none)")
+    private int groups;
+
     private enum Algorithm {
         OFF,
         ZSTD
     }
 
     void check(CommandLine command) {
+        Arguments.atLeast(command, "--groups", groups, 0);
         if (carrier != Carrier.RAFTHTTP
-                && (compression != Algorithm.OFF || checksums != Checksums.AUTO || hasCallbackExecutor)) {
+                && (compression != Algorithm.OFF || checksums != Checksums.AUTO || hasCallbackExecutor || groups > 0)) {
             throw new ParameterException(
                     command,
-                    "--peer-compression, --peer-checksums and --callback-executor cannot be used with --transport "
+                    "--peer-compression, --peer-checksums, --callback-executor and --groups cannot be used with"
+                            + " --transport "
                             + carrier);
         }
     }
@@ -56,8 +61,8 @@ final class LinkOptions {
         if (carrier != Carrier.RAFTHTTP) {
             return carrier.open(received);
         }
-        return RafthttpLink.pair(received, builder -> {
-            builder.checksums(checksums);
+        return RafthttpLink.pair(received, groups, builder -> {
+            builder.checksums(checksums).groups(groups > 0);
             if (hasCallbackExecutor) {
                 builder.callbackExecutor(Executors.newSingleThreadExecutor(LinkOptions::newRaftThread));
             }

@@ -26,7 +26,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -41,7 +40,17 @@ import picocli.CommandLine.Spec;
         description = "Run all benchmarks (about 30 minutes) and write docs/design/benchmarks.md.",
         mixinStandardHelpOptions = true)
 final class Report implements Callable<Integer> {
-    private static final List<String> PEERS = List.of("go", "go-3.4", "grpc", "tcp", "executor", "no-compression");
+    private static final List<String> PEERS = List.of(
+            "go",
+            "go-3.4",
+            "grpc",
+            "tcp",
+            "executor",
+            "executor-proposals",
+            "executor-groups",
+            "go-executor",
+            "go-executor-proposals",
+            "no-compression");
     private static final List<String> LARGE_HEAP = List.of("-Xmx2g", "-XX:+UseParallelGC");
 
     /**
@@ -96,6 +105,13 @@ final class Report implements Callable<Integer> {
         Comparison small = runner.run(Scenario.THROUGHPUT_128, programs);
         add("small", "Messages per second, 128 B entries", HIGHER, bars(small, Metric.MESSAGES, "rafthttp"));
         add("small-cpu", "CPU per message at full speed, µs", LOWER, bars(small, Metric.CPU, "rafthttp"));
+        List<Bar> kinds = new ArrayList<>();
+        addBar(kinds, small, "executor", Metric.MESSAGES, "rafthttp, appends");
+        addBar(kinds, small, "executor-proposals", Metric.MESSAGES, "rafthttp, proposals");
+        addBar(kinds, small, "executor-groups", Metric.MESSAGES, "rafthttp, 64 groups");
+        addBar(kinds, small, "go-executor", Metric.MESSAGES, "etcd, appends");
+        addBar(kinds, small, "go-executor-proposals", Metric.MESSAGES, "etcd, proposals");
+        add("kinds", "Messages per second to one Raft thread, 128 B entries", HIGHER, kinds);
         Comparison large = runner.run(Scenario.THROUGHPUT_1M, programs);
         add("large", "MB per second, 1 MiB entries", HIGHER, bars(large, Metric.MEGABYTES, "rafthttp"));
         Comparison paced = runner.run(Scenario.PACED, programs);
@@ -161,15 +177,9 @@ final class Report implements Callable<Integer> {
     /** Returns one chart bar for each program that ran the scenario. */
     private static List<Bar> bars(Comparison comparison, Metric metric, String ourLabel) {
         List<Bar> bars = new ArrayList<>();
-        comparison
-                .median("rafthttp", Carrier.RAFTHTTP, metric)
-                .ifPresent(value -> bars.add(new Bar(ourLabel, true, value)));
-        comparison
-                .median("executor", Carrier.RAFTHTTP, metric)
-                .ifPresent(value -> bars.add(new Bar("rafthttp on your executor", true, value)));
-        comparison
-                .median("no-compression", Carrier.RAFTHTTP, metric)
-                .ifPresent(value -> bars.add(new Bar("rafthttp", true, value)));
+        addBar(bars, comparison, "rafthttp", metric, ourLabel);
+        addBar(bars, comparison, "executor", metric, "rafthttp on your executor");
+        addBar(bars, comparison, "no-compression", metric, "rafthttp");
         comparison
                 .median("rafthttp", Carrier.SIDECAR, metric)
                 .ifPresent(value -> bars.add(new Bar("two sidecars", true, value)));
@@ -179,15 +189,18 @@ final class Report implements Callable<Integer> {
 
     private static List<Bar> otherBars(Comparison comparison, Metric metric) {
         List<Bar> bars = new ArrayList<>();
-        for (Map.Entry<String, String> label : List.of(
-                Map.entry("go", "etcd"),
-                Map.entry("go-3.4", "etcd 3.4"),
-                Map.entry("grpc", "gRPC"),
-                Map.entry("tcp", "bare TCP"))) {
-            comparison
-                    .median(label.getKey(), Carrier.RAFTHTTP, metric)
-                    .ifPresent(value -> bars.add(new Bar(label.getValue(), false, value)));
-        }
+        addBar(bars, comparison, "go", metric, "etcd");
+        addBar(bars, comparison, "go-executor", metric, "etcd with a Raft goroutine");
+        addBar(bars, comparison, "go-3.4", metric, "etcd 3.4");
+        addBar(bars, comparison, "grpc", metric, "gRPC");
+        addBar(bars, comparison, "tcp", metric, "bare TCP");
         return bars;
+    }
+
+    /** Adds a bar if the program ran the scenario. */
+    private static void addBar(List<Bar> bars, Comparison comparison, String program, Metric metric, String label) {
+        comparison
+                .median(program, Carrier.RAFTHTTP, metric)
+                .ifPresent(value -> bars.add(new Bar(label, label.startsWith("rafthttp"), value)));
     }
 }

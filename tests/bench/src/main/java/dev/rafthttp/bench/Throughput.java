@@ -15,7 +15,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Measures MsgApp throughput and CPU time per message between two members. */
+/** Measures throughput and CPU time per message between two members. */
 @Command(
         name = "throughput",
         description = "Measure throughput and CPU time per message.",
@@ -39,6 +39,9 @@ final class Throughput implements Callable<Integer> {
     @Option(names = "--random", description = "fill the entries with random bytes instead of zeros")
     private boolean random;
 
+    @Option(names = "--proposals", description = "send MsgProp instead of MsgApp, as a follower does")
+    private boolean proposals;
+
     @Override
     public Integer call() {
         PrintWriter out = spec.commandLine().getOut();
@@ -50,7 +53,8 @@ final class Throughput implements Callable<Integer> {
         ProcessCpu cpu = new ProcessCpu();
         try (Link link = load.open(message -> received.add())) {
             MsgApps messages = new MsgApps(Link.RECEIVER, entries, load.size(), random);
-            WindowedLoad sender = new WindowedLoad(link, messages::next, received, window);
+            WindowedLoad sender =
+                    new WindowedLoad(link, proposals ? messages::nextProposal : messages::next, received, window);
             sender.warmUp(count, load.warmUpSeconds());
             while (load.runs().next(out)) {
                 WireBytes wire = new WireBytes();

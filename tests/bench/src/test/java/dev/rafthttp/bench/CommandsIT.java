@@ -51,9 +51,11 @@ class CommandsIT {
     @ParameterizedTest
     @CsvSource({
         "replay --peer-compression zstd, replay n=300  \\d+ msg/s",
-        "throughput --random --peer-compression zstd --peer-checksums off, size=128 .* MB/s"
+        "throughput --random --peer-compression zstd --peer-checksums off, size=128 .* MB/s",
+        "throughput --callback-executor --proposals, size=128 .* MB/s",
+        "throughput --callback-executor --groups 64, size=128 .* MB/s"
     })
-    void shouldPrintResultWithCompression(String command, String line) {
+    void shouldPrintResultWithOptions(String command, String line) {
         int status = run((command + " --runs 1 --warm-up 0 --count 300").split(" "));
 
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);

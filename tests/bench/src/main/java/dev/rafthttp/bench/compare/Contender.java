@@ -32,11 +32,9 @@ public record Contender(Program program, Carrier carrier, List<String> options) 
                     contenders.add(of(scenario, program, Carrier.SIDECAR));
                 }
             } else if (!program.isOurs() && scenario.includes(program.name())) {
-                List<String> options = program.isGo()
-                        ? List.of()
-                        : Variant.find(program.name())
-                                .map(Variant::options)
-                                .orElse(List.of("--transport", program.name()));
+                List<String> options = Variant.find(program.name())
+                        .map(Variant::options)
+                        .orElse(program.isGo() ? List.of() : List.of("--transport", program.name()));
                 contenders.add(new Contender(program, Carrier.RAFTHTTP, options));
             }
         }

@@ -59,8 +59,11 @@ public enum GoPeer {
         this.label = label;
     }
 
-    /** Returns the Go peer with the given name, if any. */
+    /** Returns the Go peer that runs the program or {@link Variant} with the given name, if any. */
     public static Optional<GoPeer> find(String name) {
+        if (Variant.find(name).filter(Variant::isGo).isPresent()) {
+            return Optional.of(NEWEST);
+        }
         return Stream.of(values()).filter(peer -> peer.label.equals(name)).findFirst();
     }
 

@@ -47,7 +47,7 @@ public record Runner(
         for (String peer : peers) {
             Optional<GoPeer> go = GoPeer.find(peer);
             if (go.isPresent()) {
-                addGo(go.get(), programs);
+                addGo(peer, go.get(), programs);
             } else {
                 programs.add(new Program(peer, java()));
             }
@@ -87,11 +87,11 @@ public record Runner(
     /** Returns a one-line summary of the date, machine and software versions. */
     public String machine(List<Program> programs) throws IOException, InterruptedException {
         StringBuilder peers = new StringBuilder();
-        for (Program program : programs) {
-            Optional<GoPeer> go = GoPeer.find(program.name());
-            if (go.isPresent()) {
-                peers.append(", ").append(go.get().description(MODULE));
-            }
+        for (GoPeer go : programs.stream()
+                .flatMap(each -> GoPeer.find(each.name()).stream())
+                .distinct()
+                .toList()) {
+            peers.append(", ").append(go.description(MODULE));
         }
         return Lines.format(
                 "%s, %d cores, %s %s, Java %s with %s%s",
@@ -119,12 +119,12 @@ public record Runner(
                 .toFile();
     }
 
-    private void addGo(GoPeer go, List<Program> programs) throws IOException, InterruptedException {
+    private void addGo(String name, GoPeer go, List<Program> programs) throws IOException, InterruptedException {
         Optional<String> unavailableReason = go.unavailableReason(MODULE);
         if (unavailableReason.isPresent()) {
-            progress.println(go + " skipped: " + unavailableReason.get());
+            progress.println(name + " skipped: " + unavailableReason.get());
         } else {
-            programs.add(new Program(go.toString(), List.of(go.program(MODULE).toString())));
+            programs.add(new Program(name, List.of(go.program(MODULE).toString())));
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.rafthttp.bench.compare;
 
 import java.util.List;
+import java.util.Optional;
 
 /** The benchmark commands that make up the comparison. */
 public enum Scenario {
@@ -76,14 +77,9 @@ public enum Scenario {
 
     /** Returns whether the given alternative transport takes part in this scenario. */
     boolean includes(String peer) {
-        if (peer.equals(Variant.EXECUTOR.toString())) {
-            return this == THROUGHPUT_128 || this == THROUGHPUT_1M || this == PACED || this == MIXED;
-        }
-        if (peer.equals(Variant.NO_CHECKSUMS.toString())) {
-            return this == THROUGHPUT_128 || this == THROUGHPUT_1M;
-        }
-        if (peer.equals(Variant.NO_COMPRESSION.toString())) {
-            return isCompressed();
+        Optional<Variant> variant = Variant.find(peer);
+        if (variant.isPresent()) {
+            return variant.get().takesPartIn(this);
         }
         if (isCompressed()) {
             return this == REPLAY

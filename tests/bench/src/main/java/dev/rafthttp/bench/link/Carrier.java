@@ -22,7 +22,7 @@ public enum Carrier {
      */
     public Link open(Consumer<Message> received) {
         return switch (this) {
-            case RAFTHTTP -> RafthttpLink.pair(received, builder -> {});
+            case RAFTHTTP -> RafthttpLink.pair(received, 0, builder -> {});
             case GRPC -> new GrpcLink(received);
             case TCP -> new TcpLink(received);
             case SIDECAR -> new SidecarLink(received);

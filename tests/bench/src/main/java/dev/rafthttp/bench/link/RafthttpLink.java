@@ -27,6 +27,7 @@ public final class RafthttpLink implements Link {
      */
     private static final Duration MULTI_RECEIVER_TIMEOUT = Duration.ofSeconds(15);
 
+    private final int groups;
     private final JettyRaftTransport sender;
     private final List<JettyRaftTransport> receivers = new ArrayList<>();
 
@@ -36,10 +37,12 @@ public final class RafthttpLink implements Link {
      * @param count the number of receivers, which get consecutive IDs starting at {@link #RECEIVER}
      */
     public RafthttpLink(int count, Consumer<Message> received) {
-        this(count, received, builder -> {});
+        this(count, 0, received, builder -> {});
     }
 
-    private RafthttpLink(int count, Consumer<Message> received, Consumer<JettyRaftTransport.Builder> settings) {
+    private RafthttpLink(
+            int count, int groups, Consumer<Message> received, Consumer<JettyRaftTransport.Builder> settings) {
+        this.groups = groups;
         sender = open(SENDER, count > 1, message -> {}, settings);
         for (int i = 0; i < count; i++) {
             receivers.add(open(new MemberId(RECEIVER.value() + i), count > 1, received, settings));
@@ -49,10 +52,12 @@ public final class RafthttpLink implements Link {
     /**
      * Connects one sender to one receiver.
      *
+     * @param groups the number of groups that take turns by the index of a message, or 0 for ungrouped messages
      * @param settings customizes both transports
      */
-    public static RafthttpLink pair(Consumer<Message> received, Consumer<JettyRaftTransport.Builder> settings) {
-        RafthttpLink link = new RafthttpLink(1, received, settings);
+    public static RafthttpLink pair(
+            Consumer<Message> received, int groups, Consumer<JettyRaftTransport.Builder> settings) {
+        RafthttpLink link = new RafthttpLink(1, groups, received, settings);
         link.connect();
         return link;
     }
@@ -99,7 +104,12 @@ public final class RafthttpLink implements Link {
 
     @Override
     public void send(Message message) {
-        sender.send(message);
+        if (groups == 0) {
+            sender.send(message);
+        } else {
+            long number = message.getIndex() / Math.max(1, message.getEntriesCount());
+            sender.send(new Envelope(new MemberId(message.getTo()), 1 + number % groups, message));
+        }
     }
 
     @Override

@@ -58,6 +58,19 @@ public final class MsgApps {
         return message.build();
     }
 
+    /** Returns a MsgProp with entries of the same size. */
+    public Message nextProposal(long nanos) {
+        Message.Builder message = Message.newBuilder()
+                .setType(MessageType.MsgProp)
+                .setFrom(Link.SENDER.value())
+                .setTo(to);
+        for (int i = 0; i < entries; i++) {
+            index++;
+            message.addEntries(Entry.newBuilder().setData(stamped(data(), nanos)));
+        }
+        return message.build();
+    }
+
     private byte[] data() {
         if (random.length == 0) {
             return new byte[dataBytes];

@@ -47,12 +47,13 @@ class ComparisonTest {
 
     @ParameterizedTest
     @CsvSource({
-        "THROUGHPUT_1M, rafthttp --transport rafthttp; go; tcp --transport tcp;" + " no-checksums --peer-checksums=off",
+        "THROUGHPUT_1M, rafthttp --transport rafthttp; go; tcp --transport tcp; no-checksums --peer-checksums=off;"
+                + " go-executor --raft-goroutine",
         "RANDOM_4K, rafthttp --peer-compression=zstd; no-compression --peer-compression=off",
         "REPLAY_100MBIT, rafthttp --peer-compression=zstd; go; no-compression --peer-compression=off"
     })
     void shouldSelectContendersForScenario(Scenario scenario, String expected) {
-        List<Program> programs = Stream.of("rafthttp", "go", "tcp", "no-checksums", "no-compression")
+        List<Program> programs = Stream.of("rafthttp", "go", "tcp", "no-checksums", "no-compression", "go-executor")
                 .map(name -> new Program(name, List.of()))
                 .toList();
 
