@@ -34,7 +34,7 @@ class Node implements RaftCallback {
 
     Node(URI sidecar, MemberId member, ClusterId cluster) {
         this.member = member;
-        client = SidecarClient.builder(sidecar, member, cluster, this).build();
+        client = SidecarClient.builder(sidecar, member, cluster).build(this);
     }
 
     public static void main(String[] args) throws InterruptedException {

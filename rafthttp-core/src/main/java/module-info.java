@@ -16,13 +16,15 @@ module dev.rafthttp.core {
     exports dev.rafthttp.tls;
     exports dev.rafthttp.internal.callback to
             dev.rafthttp.client,
-            dev.rafthttp.server;
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.codec to
             dev.rafthttp.client,
             dev.rafthttp.server;
     exports dev.rafthttp.internal.config to
             dev.rafthttp.client,
-            dev.rafthttp.server;
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.error to
             dev.rafthttp.client,
             dev.rafthttp.server;
@@ -34,7 +36,8 @@ module dev.rafthttp.core {
             dev.rafthttp.server;
     exports dev.rafthttp.internal.memory to
             dev.rafthttp.client,
-            dev.rafthttp.server;
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.net to
             dev.rafthttp.client,
             dev.rafthttp.microraft,
@@ -57,10 +60,14 @@ module dev.rafthttp.core {
             dev.rafthttp.server;
     exports dev.rafthttp.internal.protocol to
             dev.rafthttp.client,
-            dev.rafthttp.server;
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
+    exports dev.rafthttp.internal.queue to
+            dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.snapshot to
             dev.rafthttp.client,
-            dev.rafthttp.server;
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.stats to
             dev.rafthttp.client,
             dev.rafthttp.server;

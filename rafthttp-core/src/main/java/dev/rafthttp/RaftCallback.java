@@ -6,13 +6,28 @@ import java.util.concurrent.CompletionStage;
 /**
  * Receives messages and reports from the transport on behalf of a Raft node; etcd's {@code rafthttp.Raft}.
  *
- * <p>The transport calls these methods concurrently on its own threads, without holding a lock, and never from within
- * {@link RaftTransport#send}. They may call the transport, including {@code close} and {@code removePeer}. They must
- * not block, because a few threads serve all peers. The transport clears an interrupt flag that a method sets on one
- * of these threads.
+ * <p>Most nodes should pass their Raft thread to the builder's {@code callbackExecutor}, in either form of {@link
+ * RaftTransport}. All methods except {@link #isIdRemoved} then run there, one at a time, whatever the number of its
+ * threads, and may block on the disk:
  *
- * <p>Most nodes should pass their Raft thread to the builder's {@code callbackExecutor}. All methods except {@link
- * #isIdRemoved} then run there, one at a time, and may block on the disk.
+ * <ul>
+ *   <li>Each task makes calls for about a millisecond, and delivers whatever has accumulated. Reports, votes,
+ *       heartbeats and responses overtake entries.
+ *   <li>Messages wait in a queue for each peer and priority, which holds up to 4,096 messages or 4 MiB and then pauses
+ *       their source. Proposals and the messages of groups wait in bounded backlogs, which drop instead. A queued
+ *       message counts as delivered, and an exception from it is logged. A post or snapshot is accepted only when its
+ *       stage completes.
+ *   <li>A method must not wait for other members, for example until there is a leader, because their messages could
+ *       not arrive. It can return a stage instead.
+ *   <li>If the executor rejects a task, or runs it on the calling thread, the task is submitted again within 16 ms. It
+ *       must not discard tasks. If {@code execute} blocks, it may hold up a thread that serves all peers.
+ * </ul>
+ *
+ * <p>Without an executor, the transport calls the methods concurrently on its own threads. They must not block then,
+ * because a few threads serve all peers. The transport clears an interrupt flag that a method sets on one of them.
+ *
+ * <p>No method is called with a lock held, or from within {@link RaftTransport#send}. Each may call the transport,
+ * including {@code close} and {@code setPeers}.
  *
  * <p>Only {@link #process} is required. A node that changes its membership or sends snapshots also needs the other
  * methods.
@@ -31,9 +46,9 @@ public interface RaftCallback {
      * message. No thread blocks, and the sender still considers this member alive. The effect depends on the group:
      *
      * <ul>
-     *   <li>For {@link Envelope#NO_GROUP}, the transport stops reading the message's stream, or delays the response to
-     *       its post. MsgProp has a separate queue per peer, so a proposal that is waiting for a leader does not delay
-     *       other message types.
+     *   <li>For {@link Envelope#NO_GROUP}, the transport stops reading the message's stream or session, or delays the
+     *       response to its post. MsgProp has a separate queue per peer, so a proposal that is waiting for a
+     *       leader does not delay other message types.
      *   <li>For other groups, later messages with the same group, peer and {@linkplain Lane#inGroup lane} wait in a
      *       bounded backlog. Always complete the stage, at the latest when the replica is removed.
      * </ul>
@@ -65,8 +80,11 @@ public interface RaftCallback {
     }
 
     /**
-     * Returns whether a member was removed from the cluster and must be rejected. Called for every message, so it must
-     * be fast. Returns false by default. An exception is treated as false.
+     * Returns whether a member was removed from the cluster. Its messages are then dropped, and it is told to stop. A
+     * removal is permanent, so the transport may remember it until the member is listed as a peer again.
+     *
+     * <p>Called for every message, on any thread, and possibly from within {@link RaftTransport#setPeers}, so it must
+     * be fast and thread-safe. Returns false by default. An exception is treated as false.
      */
     default boolean isIdRemoved(MemberId id) {
         return false;
@@ -74,7 +92,7 @@ public interface RaftCallback {
 
     /**
      * Reports that a peer is unreachable. This affects every group that has a replica on the peer. Called when an
-     * outage starts, and then at most once per second while messages to the peer are dropped or in doubt.
+     * outage starts, and again while messages to the peer are dropped or in doubt. One call may cover many messages.
      */
     default void reportUnreachable(MemberId id) {}
 
@@ -100,8 +118,8 @@ public interface RaftCallback {
     default void reportSnapshot(Envelope snapshot, SnapshotStatus status) {}
 
     /**
-     * Called once when a peer reports that the local member was removed from the cluster. The Raft node must stop. The
-     * details remain available in {@link TransportStatus#removed}.
+     * Called once when a peer reports that the local member was removed from the cluster. The Raft node must stop,
+     * and close the transport.
      */
     default void reportRemoved(RemovedMemberException cause) {}
 }

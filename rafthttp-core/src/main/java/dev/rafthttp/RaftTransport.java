@@ -2,37 +2,33 @@ package dev.rafthttp;
 
 import dev.rafthttp.raftpb.Message;
 import java.net.URI;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
  * Carries Raft messages between the local member and its peers; etcd's {@code rafthttp.Transporter}.
  *
- * <p>Thread-safe. Peers may be added before {@link #start}, but are not dialed until then. Applications should not
- * implement this interface, because minor releases may add methods.
+ * <p>A node that uses only this interface and {@link RaftCallback} runs in both forms: {@code JettyRaftTransport}
+ * embeds the library, and {@code SidecarClient} connects to a sidecar. docs/guides/library.md lists their differences.
+ *
+ * <p>Thread-safe. Applications should not implement this interface, because minor releases may add methods.
  */
 public interface RaftTransport extends AutoCloseable {
     /**
-     * The lowest valid snapshot rate limit, in bytes per second. A slower transfer could fall below the minimum data
-     * rate that the receiver enforces for request bodies.
-     */
-    int MIN_SNAPSHOT_RATE = 32 << 10;
-
-    /**
-     * Starts listening on the configured addresses and dialing the peers.
+     * Starts receiving, and connecting in the background. Does not wait for the peers or for a sidecar. Peers may be
+     * set before this call.
      *
-     * @throws java.io.UncheckedIOException if an address cannot be bound. The transport is then closed
+     * @throws java.io.UncheckedIOException if the library cannot bind an address. The transport is then closed
      * @throws IllegalStateException if the transport was already started or closed
      */
     void start();
 
     /**
-     * Sends a message without blocking or throwing. A message that cannot be queued is dropped and counted. The drop is
-     * reported through {@link RaftCallback#reportDropped} if the message belongs to a group and there is no outage, and
-     * otherwise through {@link RaftCallback#reportUnreachable}.
+     * Sends a message without blocking or throwing. A message that cannot be queued is dropped. The drop is reported
+     * through {@link RaftCallback#reportDropped} if the message belongs to a group and there is no outage, and
+     * otherwise through {@link RaftCallback#reportUnreachable}. The result of a MsgSnap is reported through {@link
+     * RaftCallback#reportSnapshot}.
      *
      * <p>Each message arrives unchanged and at most once. Messages from one thread to one peer and group arrive in
      * order if they have the same priority (urgent or bulk) and use the same {@link Lane}. Groups are not ordered
@@ -46,7 +42,7 @@ public interface RaftTransport extends AutoCloseable {
 
     /**
      * Sends an ungrouped message to the member in its {@code to} field, like {@link #send(Envelope)}. A message
-     * addressed to ID 0 or to the local member is dropped and counted.
+     * addressed to ID 0 is dropped.
      */
     void send(Message message);
 
@@ -54,17 +50,16 @@ public interface RaftTransport extends AutoCloseable {
     void send(List<Message> messages);
 
     /**
-     * Sends messages in order like {@link #send(Envelope)}, but flushes each lane only after all messages are queued,
-     * so that small messages share a write. If the list exceeds a queue's capacity, the queue is flushed early,
-     * provided that the lane is idle and the socket accepts data immediately. Messages that still do not fit are
-     * dropped.
+     * Sends messages in order like {@link #send(Envelope)}. Prefer it for all messages of one Raft step, so that small
+     * ones can share a write.
      */
     void sendAll(List<Envelope> envelopes);
 
     /**
      * Sends a MsgSnap and streams its data on dedicated connections; etcd's {@code SendSnapshot}. Does not block. Each
-     * group sends one snapshot at a time to a peer, subject to the {@linkplain #setSnapshotRate rate limit}, and queues
-     * the others. The peer receives the message in {@link RaftCallback#processSnapshot}.
+     * group sends one snapshot at a time to a peer, subject to the rate limit, and queues the others. The peer's {@link
+     * dev.rafthttp.spi.SnapshotReceiver} stores the data, and passes the message to {@link
+     * RaftCallback#processSnapshot}.
      *
      * <p>A {@link Dialect#PUSH} peer receives a checksummed upload, which resumes at the last stored byte after a
      * failure. The upload also resumes if the same data is sent again with the same term and index, even after a
@@ -88,97 +83,35 @@ public interface RaftTransport extends AutoCloseable {
     CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data);
 
     /**
-     * Limits the combined rate of all outbound snapshots. Applies immediately, including to transfers in progress.
+     * Replaces the set of peers, without blocking. Call it with the complete membership whenever Raft applies a
+     * configuration change or a snapshot. It applies to all later messages. New members are added, changed URLs are
+     * updated, and unlisted peers are disconnected. Unchanged peers keep their connections, and unlisted remotes are
+     * not affected.
      *
-     * @param bytesPerSecond at least {@link #MIN_SNAPSHOT_RATE}, or 0 for no limit
-     * @throws IllegalArgumentException if the rate is out of range
-     */
-    void setSnapshotRate(long bytesPerSecond);
-
-    /** Returns the snapshot rate limit in bytes per second, or 0 if there is none. */
-    long snapshotRate();
-
-    /**
-     * Replaces the set of peers. Call it with the complete membership whenever Raft applies a configuration change or a
-     * snapshot. New members are added, changed URLs are updated, and unlisted peers are removed. Unchanged peers keep
-     * their connections, and unlisted remotes are not affected.
+     * <p>A former peer may reconnect as a remote, because a member that is catching up may apply a membership that
+     * predates the current leader. It is told to stop instead if {@link RaftCallback#isIdRemoved} returns true.
      *
-     * <p>Unlike {@link #removePeer}, this method does not prevent a former peer from reconnecting as a remote, because
-     * a member that is catching up may apply a membership that predates the current leader. Use {@link
-     * RaftCallback#isIdRemoved} to reject removed members.
+     * <p>A known member keeps its dialect, and behind a sidecar its role and name. A new one is a voter with the
+     * default dialect. Must not be called concurrently with other changes of the peers. Has no effect after {@link
+     * #close}.
      *
-     * <p>Known members keep their dialect, and new ones use the builder's. Must not be called concurrently with other
-     * methods that add or remove peers. Has no effect after {@link #close}.
-     *
-     * @param members the peer URLs of each member. An entry for the local member is ignored
-     * @throws IllegalArgumentException if {@link #addPeer} would reject an entry. The peers are then unchanged
+     * @param members the peer URLs of each member, of the form {@code http(s)://host:port}, which are tried in turn.
+     *     An entry for the local member is ignored
+     * @throws IllegalArgumentException if a peer has no URL or an invalid one. The peers are then unchanged
      */
     void setPeers(Map<MemberId, List<URI>> members);
 
     /**
-     * Adds a peer with the builder's dialect and starts dialing it. Does nothing if the peer exists, even with
-     * different URLs; use {@link #setPeers} or {@link #updatePeer} to change them.
+     * Disconnects, fails the snapshots in progress, and releases all threads, sockets and buffers, within a bounded
+     * time. Queued messages may be dropped. Idempotent. An interrupt does not shorten the wait, and the interrupt flag
+     * is preserved.
      *
-     * @param urls the peer's URLs of the form {@code http(s)://host:port}, which are tried in turn
-     * @throws IllegalArgumentException if {@code urls} is empty or contains an invalid URL, or if {@code id} is the
-     *     local member
-     */
-    void addPeer(MemberId id, List<URI> urls);
-
-    /**
-     * Adds a peer with the given dialect and starts dialing it. Otherwise behaves like {@link #addPeer(MemberId,
-     * List)}.
+     * <p>Callbacks and listeners may call this method. It does not wait for a call in progress on the {@code
+     * callbackExecutor}, which may be shut down afterward. On a transport thread it may return before the shutdown is
+     * complete, so a few more callbacks may follow.
      *
-     * @param dialect determines which member dials the streams. If the two members disagree, no stream opens, and the
-     *     log and the status name both dialects
-     * @throws IllegalArgumentException if {@code urls} is empty or contains an invalid URL, if {@code id} is the local
-     *     member, or if the dialect is {@link Dialect#ETCD} and checksums are {@link Checksums#ON}
-     */
-    void addPeer(MemberId id, List<URI> urls, Dialect dialect);
-
-    /**
-     * Replaces a peer's URLs. Closes streams and snapshot transfers to URLs that are no longer listed, and inbound
-     * streams whose certificate does not match the new URLs. The same URLs, in any order, close nothing.
-     *
-     * @throws IllegalArgumentException if the peer is unknown, or if {@code urls} is empty or contains an invalid URL
-     */
-    void updatePeer(MemberId id, List<URI> urls);
-
-    /**
-     * Removes a peer or remote and closes its streams in both directions. The default remote policy then rejects
-     * requests from the member until it is added again.
-     */
-    void removePeer(MemberId id);
-
-    /**
-     * Adds a member that is not a peer yet but needs messages to catch up; etcd's {@code AddRemote}. A remote is not
-     * probed, and is dialed only when there is a message for it. Does nothing if the member is already a peer or
-     * remote. Adding the member as a peer keeps its streams if the URLs and the dialect are the same.
-     *
-     * <p>The remote has the builder's {@code peerDialect}. Add a member with the other dialect as a peer instead.
-     *
-     * @throws IllegalArgumentException under the same conditions as {@link #addPeer}
-     */
-    void addRemote(MemberId id, List<URI> urls);
-
-    /** Returns the time when a peer became active, or empty if the peer is inactive or unknown. */
-    Optional<Instant> activeSince(MemberId id);
-
-    /** Returns the number of active peers. */
-    int activePeers();
-
-    /** Returns the current status of the transport and its peers. */
-    TransportStatus status();
-
-    /**
-     * Closes all streams and releases all threads, sockets and buffers within the close timeout. Queued messages are
-     * dropped and counted. Idempotent. An interrupt does not shorten the wait, and the interrupt flag is preserved.
-     *
-     * <p>Callbacks and listeners may call this method. On a transport thread it starts the shutdown and returns
-     * immediately, so a few more callbacks may follow.
-     *
-     * <p>After closing, {@link #send} drops and counts every message, and reports only snapshot results. A thread that
-     * is still in a callback when the timeout expires exits when the callback returns.
+     * <p>After closing, {@link #send} drops every message, and reports only snapshot results. A thread that is still
+     * in a callback exits when the callback returns.
      */
     @Override
     void close();

@@ -17,7 +17,7 @@ import java.util.List;
 public interface RemotePolicy {
     /**
      * Accepts every sender that passes the cluster ID, TLS and removal checks, as etcd does. Unlike the default policy,
-     * it also accepts members that were passed to {@link RaftTransport#removePeer}.
+     * it also accepts members that were passed to {@code JettyRaftTransport.removePeer}.
      */
     RemotePolicy ALLOW_ALL = (id, urls) -> true;
 

@@ -13,6 +13,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.TransportStatus;
 import dev.rafthttp.internal.config.Capacities;
 import dev.rafthttp.internal.config.Timers;
 import dev.rafthttp.internal.config.TransportConfig;
@@ -37,6 +38,7 @@ import dev.rafthttp.tls.PeerTls;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -52,7 +54,7 @@ import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link RaftTransport} on Jetty.
+ * A {@link RaftTransport} that embeds the library, on Jetty.
  *
  * <pre>{@code
  * RaftTransport transport = JettyRaftTransport.builder(new MemberId(1), new ClusterId(0xcafe))
@@ -70,11 +72,82 @@ import org.jspecify.annotations.Nullable;
  * its servlets to the application's server. Thread-safe.
  */
 public sealed interface JettyRaftTransport extends RaftTransport permits ListeningTransport {
+    /**
+     * The lowest valid snapshot rate limit, in bytes per second. A slower transfer could fall below the minimum data
+     * rate that the receiver enforces for request bodies.
+     */
+    int MIN_SNAPSHOT_RATE = SnapshotRateLimiter.MIN_RATE;
 
     /** Returns a builder for the given local member and cluster. All settings have defaults. */
     static Builder builder(MemberId member, ClusterId cluster) {
         return new InternalBuilder(member, cluster);
     }
+
+    /**
+     * Limits the combined rate of all outbound snapshots. Applies immediately, including to transfers in progress.
+     *
+     * @param bytesPerSecond at least {@link #MIN_SNAPSHOT_RATE}, or 0 for no limit
+     * @throws IllegalArgumentException if the rate is out of range
+     */
+    void setSnapshotRate(long bytesPerSecond);
+
+    /** Returns the snapshot rate limit in bytes per second, or 0 if there is none. */
+    long snapshotRate();
+
+    /**
+     * Adds a peer with the builder's dialect and starts dialing it. Does nothing if the peer exists, even with
+     * different URLs; use {@link #setPeers} or {@link #updatePeer} to change them.
+     *
+     * @param urls the peer's URLs of the form {@code http(s)://host:port}, which are tried in turn
+     * @throws IllegalArgumentException if {@code urls} is empty or contains an invalid URL, or if {@code id} is the
+     *     local member
+     */
+    void addPeer(MemberId id, List<URI> urls);
+
+    /**
+     * Adds a peer with the given dialect and starts dialing it. Otherwise behaves like {@link #addPeer(MemberId,
+     * List)}.
+     *
+     * @param dialect determines which member dials the streams. If the two members disagree, no stream opens, and the
+     *     log and the status name both dialects
+     * @throws IllegalArgumentException if {@code urls} is empty or contains an invalid URL, if {@code id} is the local
+     *     member, or if the dialect is {@link Dialect#ETCD} and checksums are {@link Checksums#ON}
+     */
+    void addPeer(MemberId id, List<URI> urls, Dialect dialect);
+
+    /**
+     * Replaces a peer's URLs. Closes streams and snapshot transfers to URLs that are no longer listed, and inbound
+     * streams whose certificate does not match the new URLs. The same URLs, in any order, close nothing.
+     *
+     * @throws IllegalArgumentException if the peer is unknown, or if {@code urls} is empty or contains an invalid URL
+     */
+    void updatePeer(MemberId id, List<URI> urls);
+
+    /**
+     * Removes a peer or remote and closes its streams in both directions. The default remote policy then rejects
+     * requests from the member until it is added again.
+     */
+    void removePeer(MemberId id);
+
+    /**
+     * Adds a member that is not a peer yet but needs messages to catch up; etcd's {@code AddRemote}. A remote is not
+     * probed, and is dialed only when there is a message for it. Does nothing if the member is already a peer or
+     * remote. Adding the member as a peer keeps its streams if the URLs and the dialect are the same.
+     *
+     * <p>The remote has the builder's {@code peerDialect}. Add a member with the other dialect as a peer instead.
+     *
+     * @throws IllegalArgumentException under the same conditions as {@link #addPeer}
+     */
+    void addRemote(MemberId id, List<URI> urls);
+
+    /** Returns the time when a peer became active, or empty if the peer is inactive or unknown. */
+    Optional<Instant> activeSince(MemberId id);
+
+    /** Returns the number of active peers. */
+    int activePeers();
+
+    /** Returns the current status of the transport and its peers. */
+    TransportStatus status();
 
     /**
      * Returns the listen URLs of the transport's own server, including the bound ports. Returns an empty list if the
@@ -510,25 +583,10 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Runs the callback on the node's own executor, like grpc-java's {@code executor}. Its methods then run one at
-         * a time, whatever the number of threads, and may block on the disk. Only {@link RaftCallback#isIdRemoved} is
-         * still called directly. By default, the callback runs on the transport's threads, and must not block.
+         * Runs the callback on the node's own executor, as {@link RaftCallback} describes. By default, it runs on the
+         * transport's threads, and must not block.
          *
-         * <p>Each task makes calls for about a millisecond, and delivers whatever has accumulated. Reports, votes,
-         * heartbeats and responses overtake entries. Received messages wait in a queue for each peer and priority, which
-         * holds up to 4,096 messages or 4 MiB and then pauses its stream. Proposals and the messages of groups wait in
-         * their bounded backlogs. A queued message counts as delivered, and an exception from it is logged. A post or
-         * snapshot is accepted only when its stage completes.
-         *
-         * <p>A method must not wait for other members, for example until there is a leader, because their messages
-         * could not arrive. It can return a stage instead.
-         *
-         * <p>{@link RaftTransport#close} drops the queued messages, and does not wait for a call in progress. Shut the
-         * executor down afterward.
-         *
-         * @param executor usually the single thread that runs Raft. If it rejects a task, or runs it on the calling
-         *     thread, the messages keep waiting, and the task is submitted again within 16 ms. It must not discard
-         *     tasks. If {@code execute} blocks, it may hold up a thread that serves all peers
+         * @param executor usually the single thread that runs Raft
          */
         public Builder callbackExecutor(Executor executor) {
             callbackExecutor = requireNonNull(executor, "executor");

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -52,8 +53,8 @@ class CallsTest {
     void connect() {
         a.transport.start();
         b.transport.start();
-        a.transport.addPeer(B, ((JettyRaftTransport) b.transport).urls());
-        b.transport.addPeer(A, ((JettyRaftTransport) a.transport).urls());
+        a.transport.setPeers(Map.of(B, ((JettyRaftTransport) b.transport).urls()));
+        b.transport.setPeers(Map.of(A, ((JettyRaftTransport) a.transport).urls()));
     }
 
     @AfterEach

@@ -12,7 +12,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerStatus.MessageLimits;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.memory.MessageSize;
@@ -141,7 +140,7 @@ class GroupsIT {
         return Objects.requireNonNull(sender.status().peers().get(0).lanes().get(lane));
     }
 
-    private static long dropped(RaftTransport transport) {
+    private static long dropped(JettyRaftTransport transport) {
         return transport.status().peers().get(0).lanes().values().stream()
                 .flatMap(lane -> lane.dropped().values().stream())
                 .mapToLong(Long::longValue)

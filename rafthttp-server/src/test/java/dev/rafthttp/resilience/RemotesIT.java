@@ -11,7 +11,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneFailure;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.access.Internals;
@@ -47,7 +46,7 @@ class RemotesIT {
 
     private final Queue<Envelope> received = new ConcurrentLinkedQueue<>();
     private final Set<MemberId> removed = ConcurrentHashMap.newKeySet();
-    private final List<RaftTransport> transports = new ArrayList<>();
+    private final List<JettyRaftTransport> transports = new ArrayList<>();
     private final TestCa ca = new TestCa("ca");
 
     @TempDir
@@ -55,7 +54,7 @@ class RemotesIT {
 
     @AfterEach
     void close() {
-        transports.forEach(RaftTransport::close);
+        transports.forEach(JettyRaftTransport::close);
     }
 
     private static JettyRaftTransport.Builder member(MemberId id) {
@@ -98,7 +97,7 @@ class RemotesIT {
      * Asserts that messages flow in both directions. The leader resends its heartbeat until it arrives, as Raft does,
      * but the follower sends only one message.
      */
-    private void assertExchange(RaftTransport leader, RaftTransport follower, long group) {
+    private void assertExchange(JettyRaftTransport leader, JettyRaftTransport follower, long group) {
         await().until(() -> {
             leader.send(heartbeat(TWO, ONE, group));
             return hasReceived(TWO, group);
@@ -107,7 +106,7 @@ class RemotesIT {
         await().until(() -> hasReceived(ONE, group));
     }
 
-    private void assertRejected(RaftTransport leader, RaftTransport follower) {
+    private void assertRejected(JettyRaftTransport leader, JettyRaftTransport follower) {
         await().until(() -> {
             leader.send(heartbeat(TWO, ONE, Envelope.NO_GROUP));
             return !lastFailure(leader).isEmpty();
@@ -238,7 +237,7 @@ class RemotesIT {
         assertThat(lastFailure(two)).contains("--peer-dialect", "peerDialect");
     }
 
-    private static String lastFailure(RaftTransport transport) {
+    private static String lastFailure(JettyRaftTransport transport) {
         return transport
                 .status()
                 .peers()

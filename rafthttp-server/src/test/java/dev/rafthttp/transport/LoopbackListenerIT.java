@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
 import java.util.List;
@@ -16,7 +15,7 @@ class LoopbackListenerIT {
     @Test
     void shouldWarnWhenRemotePeerIsAddedToLoopbackListener() {
         try (LogLines log = LogLines.named("dev.rafthttp.internal.client.LoopbackCheck");
-                RaftTransport transport = JettyRaftTransport.builder(new MemberId(1), new ClusterId(1))
+                JettyRaftTransport transport = JettyRaftTransport.builder(new MemberId(1), new ClusterId(1))
                         .listen("127.0.0.1", 0)
                         .build(envelope -> RaftCallback.ACCEPTED)) {
             transport.start();

@@ -3,7 +3,6 @@ package dev.rafthttp.junit;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.nemesis.FaultTesting;
 import dev.rafthttp.nemesis.TestCluster;
 import dev.rafthttp.nemesis.run.NodeControl;
@@ -24,7 +23,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>{@code
  * try (RaftCluster cluster = RaftCluster.start("a", "b", "c")) {
- *     // Start a node for each member with cluster.clientBuilder(member, callback), and keep writing.
+ *     // Start a node for each member with cluster.clientBuilder(member), and keep writing.
  *     cluster.runNemesis();
  * }
  * }</pre>
@@ -100,13 +99,9 @@ public final class RaftCluster extends RaftNetwork implements AutoCloseable {
         return member(member).sessionUrl();
     }
 
-    /**
-     * Returns a builder for the client of a member's node. The caller must start and close the client.
-     *
-     * @param node receives the incoming messages
-     */
-    public SidecarClient.Builder clientBuilder(String member, RaftCallback node) {
-        return SidecarClient.builder(sessionUrl(member), id(member), cluster(), node);
+    /** Returns a builder for the transport of a member's node. The caller must start and close the transport. */
+    public SidecarClient.Builder clientBuilder(String member) {
+        return SidecarClient.builder(sessionUrl(member), id(member), cluster());
     }
 
     /** Kills or starts the node of a member. */

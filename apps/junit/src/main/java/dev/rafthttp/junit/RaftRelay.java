@@ -5,7 +5,6 @@ import dev.rafthttp.ClusterIdentity;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.LoopbackUrls;
@@ -159,9 +158,9 @@ public final class RaftRelay extends RaftNetwork implements BeforeAllCallback, A
      * @param node receives the incoming messages
      * @return a transport that the caller must start and close
      */
-    public RaftTransport transport(String member, RaftCallback node) {
+    public JettyRaftTransport transport(String member, RaftCallback node) {
         URI listen = target(member);
-        RaftTransport transport = JettyRaftTransport.builder(id(member), cluster())
+        JettyRaftTransport transport = JettyRaftTransport.builder(id(member), cluster())
                 .advertisedUrls(List.of(frontend(member)))
                 .listen(listen.getHost(), listen.getPort())
                 .build(node);

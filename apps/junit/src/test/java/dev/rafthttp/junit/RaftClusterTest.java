@@ -91,8 +91,8 @@ class RaftClusterTest {
     private void voteTwice() {
         BlockingQueue<Message> received = new LinkedBlockingQueue<>();
         RaftCallback node = new RaftRelayTest.Node(received);
-        try (SidecarClient sender = cluster.clientBuilder("a", node).build();
-                SidecarClient receiver = cluster.clientBuilder("db2", node).build()) {
+        try (SidecarClient sender = cluster.clientBuilder("a").build(node);
+                SidecarClient receiver = cluster.clientBuilder("db2").build(node)) {
             sender.start();
             receiver.start();
             for (MessageType type : List.of(MsgVote, MsgVoteResp)) {

@@ -13,7 +13,6 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.json.RoutedMessage;
@@ -24,6 +23,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.safety.SafetyProperty;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.Stubs;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -47,8 +47,8 @@ class RaftRelayTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final RaftRelay RELAY = RaftRelay.between("a", "b");
     private static final BlockingQueue<Message> RECEIVED_BY_B = new LinkedBlockingQueue<>();
-    private static final RaftTransport A = RELAY.transport("a", new Node(new LinkedBlockingQueue<>()));
-    private static final RaftTransport B = RELAY.transport("b", new Node(RECEIVED_BY_B));
+    private static final JettyRaftTransport A = RELAY.transport("a", new Node(new LinkedBlockingQueue<>()));
+    private static final JettyRaftTransport B = RELAY.transport("b", new Node(RECEIVED_BY_B));
 
     /** Each test uses a new term, so that messages from earlier tests can be ignored. */
     private static long term;
@@ -86,7 +86,7 @@ class RaftRelayTest {
     }
 
     /** Returns true once the message stream is attached. Until then, messages use the pipeline and may be reordered. */
-    private static boolean isAttached(RaftTransport transport) {
+    private static boolean isAttached(JettyRaftTransport transport) {
         return transport.status().peers().stream()
                 .flatMap(peer -> peer.lanes().entrySet().stream())
                 .anyMatch(
@@ -129,7 +129,7 @@ class RaftRelayTest {
 
         private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
 
-        void send(RaftTransport sender, String from, String to, MessageType... types) {
+        void send(JettyRaftTransport sender, String from, String to, MessageType... types) {
             List<Message> messages = Stream.of(types)
                     .map(type -> Message.newBuilder()
                             .setType(type)
@@ -142,7 +142,7 @@ class RaftRelayTest {
                     () -> sendIfOpen(sender, messages), 0, INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
         }
 
-        private synchronized void sendIfOpen(RaftTransport sender, List<Message> messages) {
+        private synchronized void sendIfOpen(JettyRaftTransport sender, List<Message> messages) {
             if (!timer.isShutdown()) {
                 messages.forEach(sender::send);
             }

@@ -3,7 +3,6 @@ package dev.rafthttp.nemesis;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.TlsStatus;
@@ -29,6 +28,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.Sidecar;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.peers.NodePeer;
+import dev.rafthttp.transport.JettyRaftTransport;
 import io.prometheus.metrics.model.registry.Collector;
 import java.io.IOException;
 import java.net.URI;
@@ -265,7 +265,7 @@ public final class TestCluster implements AutoCloseable {
         }
 
         @Override
-        public Optional<RaftTransport> snapshotSender() {
+        public Optional<JettyRaftTransport> snapshotSender() {
             return Optional.empty();
         }
     }

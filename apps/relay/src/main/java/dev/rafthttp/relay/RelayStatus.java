@@ -2,7 +2,6 @@ package dev.rafthttp.relay;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.TlsStatus;
 import dev.rafthttp.admin.api.AdminApi;
@@ -19,6 +18,7 @@ import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.traffic.DirectionCounts;
 import dev.rafthttp.relay.traffic.MemberPair;
 import dev.rafthttp.relay.traffic.Traffic;
+import dev.rafthttp.transport.JettyRaftTransport;
 import io.prometheus.metrics.model.registry.Collector;
 import java.util.List;
 import java.util.Map;
@@ -148,7 +148,7 @@ final class RelayStatus implements AdminApi.Subject {
     }
 
     @Override
-    public Optional<RaftTransport> snapshotSender() {
+    public Optional<JettyRaftTransport> snapshotSender() {
         return proxies.uplinks();
     }
 

@@ -3,7 +3,6 @@ package dev.rafthttp.sidecar;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.TlsStatus;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.TransportStatus.Removal;
@@ -115,7 +114,7 @@ final class NodeStatus implements AdminApi.Subject {
     }
 
     @Override
-    public Optional<RaftTransport> snapshotSender() {
+    public Optional<JettyRaftTransport> snapshotSender() {
         return Optional.of(transport);
     }
 

@@ -12,7 +12,6 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.config.ApiSettings;
@@ -113,8 +112,8 @@ class SnapshotsIT extends SidecarPair {
     }
 
     /** Starts member a, and the library as member b. With the etcd dialect, the library stands in for etcd. */
-    private RaftTransport startWithLibrary(Dialect dialect) throws IOException {
-        RaftTransport library = JettyRaftTransport.builder(Sidecars.B, Sidecars.CLUSTER)
+    private JettyRaftTransport startWithLibrary(Dialect dialect) throws IOException {
+        JettyRaftTransport library = JettyRaftTransport.builder(Sidecars.B, Sidecars.CLUSTER)
                 .listen(peerB.getHost(), peerB.getPort())
                 .peerDialect(dialect)
                 .peer(Sidecars.A, peerA.toString())
@@ -209,7 +208,7 @@ class SnapshotsIT extends SidecarPair {
     @ParameterizedTest
     @EnumSource
     void shouldReceiveFromPeerThatIsNotSidecar(Dialect dialect) throws Exception {
-        RaftTransport library = startWithLibrary(dialect);
+        JettyRaftTransport library = startWithLibrary(dialect);
 
         library.send(toA(SMALL));
         assertThat(sender().nextSnapshot().message()).isEqualTo(toA(SMALL));
@@ -226,7 +225,7 @@ class SnapshotsIT extends SidecarPair {
 
     @Test
     void shouldDelayOnlyEntriesOfSameGroupWhileSnapshotIsOnOffer() throws Exception {
-        RaftTransport library = startWithLibrary(Dialect.PUSH);
+        JettyRaftTransport library = startWithLibrary(Dialect.PUSH);
         Message append = reply(10).toBuilder().setType(MessageType.MsgApp).build();
         await().atMost(AWAIT_TIMEOUT)
                 .until(() ->

@@ -7,8 +7,9 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.internal.callback.CallbackChain;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -42,8 +43,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * One session with the sidecar. Thread-safe.
  *
- * <p>The thread that calls {@link #open} and {@link #read} delivers the messages. Another thread writes, a third
- * delivers proposals, and the timer pings. Every failure leads to {@link #end}, which releases all of them.
+ * <p>The thread that calls {@link #open} and {@link #read} passes the messages to the {@link SessionInbox}. Another
+ * thread writes, and the timer pings. Every failure leads to {@link #end}, which releases all of them.
  */
 @SuppressWarnings("UndefinedEquals") // Futures are compared by identity.
 final class ClientSession {
@@ -64,7 +65,7 @@ final class ClientSession {
     /** Holds suppliers, so that messages are encoded on the writer's thread and not on Raft's. */
     private final MessageQueues<Supplier<FromNode>> outbox = new MessageQueues<>();
 
-    private final MessageQueues<Envelope> proposals = new MessageQueues<>();
+    private final SessionInbox inbox;
     private final Set<MemberId> recipients = ConcurrentHashMap.newKeySet();
     private final Queue<CompletableFuture<Result>> membershipResults = new ConcurrentLinkedQueue<>();
     private final Set<CompletableFuture<?>> operations = ConcurrentHashMap.newKeySet();
@@ -82,7 +83,9 @@ final class ClientSession {
     record Context(
             Endpoint endpoint,
             MemberId member,
-            RaftCallback callback,
+            CallbackChain callbacks,
+            MemberTable members,
+            MemoryBudget memory,
             Reports reports,
             RateLimitedLogger deliveryLog,
             Executor threads,
@@ -97,6 +100,11 @@ final class ClientSession {
     ClientSession(Context context) {
         this.context = context;
         connection = new Connection(context.endpoint);
+        inbox = new SessionInbox(context, this::isLive);
+    }
+
+    SessionInbox inbox() {
+        return inbox;
     }
 
     /** Connects, and waits for the sidecar's Welcome. */
@@ -122,7 +130,6 @@ final class ClientSession {
         Future<?> ticks = context.timer.scheduleWithFixedDelay(this::tick, 1, 1, SECONDS);
         ended.thenRun(() -> ticks.cancel(false));
         context.threads.execute(() -> run(this::write));
-        context.threads.execute(() -> run(this::deliverProposals));
     }
 
     /** Runs a task, and ends the session if it fails. */
@@ -230,7 +237,7 @@ final class ClientSession {
     }
 
     /** Returns whether a received message may still be delivered. Ends the session if the process was suspended. */
-    boolean isLive() {
+    private boolean isLive() {
         return isLive(context.clock.getAsLong()) && !isClosing;
     }
 
@@ -313,48 +320,10 @@ final class ClientSession {
             context.deliveryLog.warn("dropped a message from member {}: {}", sender(frame), Failures.brief(e));
             return;
         }
-        Message message = envelope.message();
-        if (message.getType() == MessageType.MsgSnap) {
+        if (envelope.message().getType() == MessageType.MsgSnap) {
             context.deliveryLog.warn("dropped a MsgSnap from member {}: it arrived without its data", envelope.peer());
-        } else if (envelope.group() != Envelope.NO_GROUP || message.getType() != MessageType.MsgProp) {
-            deliver(envelope);
-        } else if (!proposals.offer(envelope, MessageQueues.weight(message), false) && !hasEnded()) {
-            context.deliveryLog.warn("dropped a proposal from member {}: the proposal queue is full", envelope.peer());
-        }
-    }
-
-    private void deliverProposals() throws InterruptedException {
-        for (Envelope proposal = proposals.take(); proposal != null; proposal = proposals.take()) {
-            deliver(proposal);
-        }
-    }
-
-    private void deliver(Envelope envelope) {
-        if (!isLive()) {
-            return;
-        }
-        try {
-            CompletionStage<Void> accepted = context.callback.process(envelope);
-            if (envelope.group() == Envelope.NO_GROUP) {
-                await(accepted);
-            } else if (!accepted.equals(RaftCallback.ACCEPTED)) {
-                // Waiting for one group would stall the others.
-                accepted.whenComplete((done, failure) -> logRejection(envelope, failure));
-            }
-        } catch (Exception e) {
-            logRejection(envelope, e);
-        } finally {
-            Interrupts.clear();
-        }
-    }
-
-    private void logRejection(Envelope envelope, @Nullable Throwable failure) {
-        if (failure != null && !hasEnded()) {
-            context.deliveryLog.warn(
-                    "Raft rejected {} from member {}",
-                    envelope.message().getType(),
-                    envelope.peer(),
-                    Failures.cause(failure));
+        } else if (!context.members.isFromRemoved(envelope)) {
+            await(inbox.dispatch(envelope));
         }
     }
 
@@ -378,6 +347,7 @@ final class ClientSession {
     /** Writes what is queued, for at most a second, and then ends the session. */
     void close(Exception cause) {
         isClosing = true;
+        inbox.close();
         outbox.close();
         ended.copy().completeOnTimeout(cause, 1, SECONDS).join();
         end(cause);
@@ -392,7 +362,7 @@ final class ClientSession {
         if (ended.complete(cause)) {
             connection.close();
             outbox.discard();
-            proposals.discard();
+            inbox.close();
             operations.forEach(this::abort);
             if (!isClosing) {
                 recipients.forEach(context.reports::noSession);

@@ -6,18 +6,20 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.internal.util.SelectorThread;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Calls the application's reports and listener in order on one thread, so never from within {@code send} or under a
- * lock. Thread-safe.
+ * lock. If the node has an executor, the callback passes its reports on to that. Thread-safe.
  */
 final class Reports implements Executor {
     static final Logger LOG = LoggerFactory.getLogger(SidecarClient.class);
@@ -28,6 +30,7 @@ final class Reports implements Executor {
     private final RaftCallback callback;
     private final SidecarListener listener;
     private final Executor thread;
+    private volatile @Nullable Thread current;
 
     /** Equal losses are merged while they wait, so that a flood of drops cannot fill the thread's queue. */
     private final Set<Loss> pending = ConcurrentHashMap.newKeySet();
@@ -44,7 +47,21 @@ final class Reports implements Executor {
         thread.execute(() -> call(report));
     }
 
+    boolean isCurrentThread() {
+        return Thread.currentThread().equals(current);
+    }
+
+    void toRaft(Consumer<RaftCallback> report) {
+        execute(() -> callRaft(report));
+    }
+
+    /** Submits the executor's task from this thread, so that a report precedes whatever is executed here next. */
+    private void callRaft(Consumer<RaftCallback> report) {
+        SelectorThread.runTurn(() -> call(() -> report.accept(callback)));
+    }
+
     private void call(Runnable report) {
+        current = Thread.currentThread();
         try {
             Interrupts.runUserCode(report);
         } catch (RuntimeException e) {
@@ -87,13 +104,16 @@ final class Reports implements Executor {
 
     private void reportToRaft(MemberId peer, Loss loss) {
         if (loss.groups().isEmpty()) {
-            callback.reportUnreachable(peer);
+            // As in the library, a member that is not a peer is never unreachable.
+            if (!loss.reason().equals(DropReason.UNKNOWN_PEER.label())) {
+                callRaft(raft -> raft.reportUnreachable(peer));
+            }
             return;
         }
         DropReason reason = Arrays.stream(DropReason.values())
                 .filter(known -> known.label().equals(loss.reason()))
                 .findAny()
                 .orElse(DropReason.UNREACHABLE);
-        loss.groups().forEach(group -> call(() -> callback.reportDropped(peer, group, reason)));
+        loss.groups().forEach(group -> callRaft(raft -> raft.reportDropped(peer, group, reason)));
     }
 }

@@ -1,7 +1,5 @@
 package dev.rafthttp.sidecarclient;
 
-import static dev.rafthttp.session.Member.Status.STATUS_FORGOTTEN;
-import static dev.rafthttp.session.Member.Status.STATUS_REMOVED;
 import static dev.rafthttp.sidecarclient.Reports.LOG;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
@@ -11,15 +9,20 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.internal.callback.CallbackChain;
+import dev.rafthttp.internal.callback.ExecutorCallback;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.Hello;
+import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -29,8 +32,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionHandler;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -40,20 +48,32 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects a Raft node to its peers through a sidecar process. Thread-safe.
+ * A {@link RaftTransport} that reaches the peers through a sidecar process. Thread-safe.
+ *
+ * <pre>{@code
+ * RaftTransport transport = SidecarClient.builder(URI.create("http://127.0.0.1:2381"), member, cluster)
+ *         .callbackExecutor(raftThread)
+ *         .build(callback);
+ * transport.start();
+ * }</pre>
  *
  * <p>The client keeps one session with the sidecar. If the session ends, or this process is suspended for 4 s, the
  * client discards its queues in both directions, reports the recipients as unreachable, and reconnects after 100 ms to
- * 1 s. It uses five daemon threads, and up to two more for each snapshot in flight. At most 32 transfers to a member
- * run at once; further ones wait. A snapshot that the recipient's node holds no longer counts. Returned futures
- * complete on the thread that calls the reports, so dependent actions must not block.
+ * 1 s. Without a session, each message is dropped and reported. The membership is repeated for each new session.
+ *
+ * <p>Outbound MsgApps and MsgProps share a queue of 32 MiB; all other types have another, which is written first. A
+ * MsgSnap may have any size. {@link #close} writes the queued messages for at most a second.
+ *
+ * <p>The client uses four daemon threads, and up to two more for each snapshot in flight. At most 32 transfers to a
+ * member run at once; further ones wait. A snapshot that the recipient's node holds no longer counts. Returned futures
+ * complete on the thread that calls the listener, so dependent actions must not block.
  */
-public final class SidecarClient implements AutoCloseable {
+public final class SidecarClient implements RaftTransport {
+    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration MIN_BACKOFF = Duration.ofMillis(100);
     private static final Duration MAX_BACKOFF = Duration.ofSeconds(1);
 
@@ -77,7 +97,7 @@ public final class SidecarClient implements AutoCloseable {
 
     private volatile @Nullable ClientSession connected;
 
-    private SidecarClient(Builder builder) {
+    private SidecarClient(Builder builder, RaftCallback callback) {
         Endpoint endpoint = new Endpoint(builder.address, builder.token, builder.tls);
         ThreadFactory factory = task -> {
             Thread thread = new Thread(() -> Interrupts.runAsOwner(task), "sidecar-client-" + builder.member);
@@ -90,7 +110,11 @@ public final class SidecarClient implements AutoCloseable {
         threads = new ThreadPoolExecutor(
                 0, Integer.MAX_VALUE, 10, SECONDS, new SynchronousQueue<>(), factory, afterClose);
         reportThread = new ThreadPoolExecutor(1, 1, 0, SECONDS, new LinkedBlockingQueue<>(), factory, afterClose);
-        Reports reports = new Reports(builder.member, builder.callback, builder.listener, reportThread);
+        MemoryBudget memory = MemoryBudget.ofProcess().newView();
+        CallbackChain callbacks = new CallbackChain(
+                callback, Optional.ofNullable(builder.callbackExecutor), threads, memory.ledger(), System::nanoTime);
+        Reports reports = new Reports(builder.member, callbacks.first(), builder.listener, reportThread);
+        peers = new MemberTable(builder.member, callbacks.first(), reports);
         identity = Hello.newBuilder()
                 .setMember(builder.member.value())
                 .setCluster(builder.cluster.value())
@@ -99,14 +123,15 @@ public final class SidecarClient implements AutoCloseable {
         context = new ClientSession.Context(
                 endpoint,
                 builder.member,
-                builder.callback,
+                callbacks,
+                peers,
+                memory,
                 reports,
                 new RateLimitedLogger(SidecarClient.class),
                 threads,
                 new ScheduledThreadPoolExecutor(1, factory),
                 builder.clock);
-        peers = new MemberTable(reports);
-        snapshots = new Snapshots(context, builder.snapshotHandler);
+        snapshots = new Snapshots(context, builder.snapshotHandler, builder.snapshotReceiver);
     }
 
     /**
@@ -115,32 +140,31 @@ public final class SidecarClient implements AutoCloseable {
      * @param address the sidecar's {@code --listen-node} address: {@code http(s)://HOST:PORT} or {@code unix:/PATH}
      * @param member the local member ID
      * @param cluster the cluster ID
-     * @param callback receives messages and reports, as it does from the library. An incomplete stage from {@link
-     *     RaftCallback#process} delays all later messages, except that a MsgProp delays only later proposals. The
-     *     client does not wait for the stage of a group's message, so a node with groups needs its own bounded queue
-     *     per group. {@code isIdRemoved} is never called; see {@link #removePeer}
      */
-    public static Builder builder(URI address, MemberId member, ClusterId cluster, RaftCallback callback) {
-        return new Builder(address, member, cluster, callback);
+    public static Builder builder(URI address, MemberId member, ClusterId cluster) {
+        return new Builder(address, member, cluster);
     }
 
-    /**
-     * Starts connecting in the background. The sidecar need not be running yet. Peers that were set before this call
-     * apply before the first message is delivered.
-     *
-     * @throws IllegalStateException if the client was already started or closed
-     */
+    @Override
     public void start() {
         synchronized (lock) {
             if (isStarted || isStopped) {
                 throw new IllegalStateException("the sidecar client was already started or closed");
             }
             isStarted = true;
+            long interval = CallbackChain.CHECK_INTERVAL.toNanos();
+            var unused = context.timer().scheduleWithFixedDelay(this::checkCallback, interval, interval, NANOSECONDS);
         }
         threads.execute(this::keepSession);
     }
 
+    private void checkCallback() {
+        ClientSession session = connected;
+        context.callbacks().check(session == null ? Set.of() : session.inbox().senders());
+    }
+
     private void keepSession() {
+        snapshots.deleteLeftovers();
         Duration backoff = MIN_BACKOFF;
         String lastProblem = "";
         for (ClientSession session = nextSession(); session != null; session = nextSession()) {
@@ -216,18 +240,23 @@ public final class SidecarClient implements AutoCloseable {
         }
     }
 
-    /** Sends an ungrouped message to the member in its {@code to} field, like {@link #send(Envelope)}. */
+    @Override
     public void send(Message message) {
         // MemberId cannot represent 0. The sidecar drops and reports a message that is addressed to the local member.
         send(message.getTo() == 0 ? new Envelope(context.member(), Envelope.NO_GROUP, message) : Envelope.of(message));
     }
 
-    /**
-     * Sends a message without blocking or throwing. MsgApp and MsgProp share a queue of 32 MiB; all other types have
-     * another, which is written first. A message is dropped and reported if its queue is full or there is no session.
-     *
-     * <p>A MsgSnap may have any size, and its result is reported once through {@link RaftCallback#reportSnapshot}.
-     */
+    @Override
+    public void send(List<Message> messages) {
+        messages.forEach(this::send);
+    }
+
+    @Override
+    public void sendAll(List<Envelope> envelopes) {
+        envelopes.forEach(this::send);
+    }
+
+    @Override
     public void send(Envelope envelope) {
         ClientSession session = connected;
         if (envelope.message().getType() == MessageType.MsgSnap) {
@@ -242,14 +271,11 @@ public final class SidecarClient implements AutoCloseable {
     }
 
     /**
-     * Sends a MsgSnap with separate data, which need not fit in memory. Does not block. The result is also reported
-     * once through {@link RaftCallback#reportSnapshot}.
+     * {@inheritDoc}
      *
-     * @param data the data, which is closed before the transfer's result is reported
-     * @return a future that completes when the peer's Raft node has accepted the snapshot. It fails if the snapshot is
-     *     rejected, the data cannot be read, or the session is absent or ends. Canceling it cancels the transfer
-     * @throws IllegalArgumentException if the message is not a MsgSnap, in which case {@code data} is not closed
+     * <p>The snapshot also fails if the session is absent or ends. Canceling the future cancels the transfer.
      */
+    @Override
     public CompletableFuture<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {
         if (snapshot.message().getType() != MessageType.MsgSnap) {
             throw new IllegalArgumentException(
@@ -269,38 +295,48 @@ public final class SidecarClient implements AutoCloseable {
     }
 
     /**
-     * Replaces the membership, including the peers in the sidecar's options. Does not block. Like every membership
-     * change, it applies to all later messages, and is repeated for each new session.
+     * {@inheritDoc}
+     *
+     * <p>This also replaces the peers in the sidecar's options. If the sidecar rejects the change, as it does for more
+     * than 256 peers, that is logged. Use {@link #setMembers} to get the result.
+     */
+    @Override
+    public void setPeers(Map<MemberId, List<URI>> members) {
+        peers.setPeers(members);
+    }
+
+    /**
+     * Like {@link #setPeers}, but also replaces each member's role, name and dialect, and the removed members.
      *
      * @param members the voters and learners, which may include the local member
-     * @param removed former members; see {@link #removePeer}
+     * @param removed former members; see {@link #markRemoved}
      * @return a future that completes when the sidecar has applied the change, and thus not before there is a session.
      *     It fails with {@link IllegalArgumentException} while the membership has an invalid entry (the other entries
      *     still apply), and with {@link IllegalStateException} if the client stops first
      */
-    public CompletableFuture<Void> setPeers(Collection<ClusterMember> members, Collection<MemberId> removed) {
-        return peers.replace(Stream.concat(
-                        members.stream().map(MemberTable::entry),
-                        removed.stream().map(id -> MemberTable.entry(id, STATUS_REMOVED)))
-                .toList());
+    public CompletableFuture<Void> setMembers(Collection<ClusterMember> members, Collection<MemberId> removed) {
+        return peers.setMembers(members, removed);
     }
 
-    /** Adds or updates one member, for example to promote a learner. Otherwise behaves like {@link #setPeers}. */
-    public CompletableFuture<Void> addPeer(ClusterMember peer) {
-        return peers.update(List.of(MemberTable.entry(peer)));
-    }
-
-    /** Stops treating a member as a peer, but allows it to return. Otherwise behaves like {@link #setPeers}. */
-    public CompletableFuture<Void> forgetPeer(MemberId id) {
-        return peers.update(List.of(MemberTable.entry(id, STATUS_FORGOTTEN)));
+    /** Adds or replaces one member, for example to promote a learner. Otherwise behaves like {@link #setMembers}. */
+    public CompletableFuture<Void> setMember(ClusterMember member) {
+        return peers.setMember(member);
     }
 
     /**
-     * Marks a member as removed from the cluster, so that the sidecar rejects it and notifies it of its removal.
-     * Otherwise behaves like {@link #setPeers}.
+     * Disconnects a peer. It may return, unless {@link RaftCallback#isIdRemoved} now returns true for it. Otherwise
+     * behaves like {@link #setMembers}.
      */
-    public CompletableFuture<Void> removePeer(MemberId id) {
-        return peers.update(List.of(MemberTable.entry(id, STATUS_REMOVED)));
+    public CompletableFuture<Void> forgetPeer(MemberId id) {
+        return peers.forget(id);
+    }
+
+    /**
+     * Marks a member as removed from the cluster, so that the sidecar rejects it and tells it to stop. A node that
+     * implements {@link RaftCallback#isIdRemoved} need not call this. Otherwise behaves like {@link #setMembers}.
+     */
+    public CompletableFuture<Void> markRemoved(MemberId id) {
+        return peers.markRemoved(id);
     }
 
     /** Returns whether the client has a session. */
@@ -328,19 +364,22 @@ public final class SidecarClient implements AutoCloseable {
     /**
      * Returns a future that completes when the client stops permanently. It completes normally after {@link #close},
      * and fails with {@link WrongSidecarException} or {@link RemovedMemberException} if the node must stop. A removal
-     * is first reported through {@link RaftCallback#reportRemoved}.
+     * is also reported through {@link RaftCallback#reportRemoved}.
      */
     public CompletableFuture<Void> stopped() {
         return stopped.copy();
     }
 
-    /**
-     * Writes the queued messages for at most a second, ends the session, and fails all pending futures. Idempotent. A
-     * callback that is running or already due may still complete afterward.
-     */
     @Override
     public void close() {
+        context.callbacks().onExecutor().ifPresent(ExecutorCallback::close);
         stop(null);
+        if (!context.reports().isCurrentThread()) {
+            // The caller may shut its executor down next, so submit the last reports first.
+            CompletableFuture.allOf(snapshots.allReported(), stopped.exceptionally(failure -> null))
+                    .completeOnTimeout(null, REPORT_TIMEOUT.toNanos(), NANOSECONDS)
+                    .join();
+        }
     }
 
     private void stop(@Nullable RaftTransportException failure) {
@@ -366,7 +405,7 @@ public final class SidecarClient implements AutoCloseable {
             LOG.error("the sidecar at {} rejected member {}: {}", url(), context.member(), failure.getMessage());
         }
         if (failure instanceof RemovedMemberException removed) {
-            context.reports().execute(() -> context.callback().reportRemoved(removed));
+            context.reports().toRaft(raft -> raft.reportRemoved(removed));
         }
         context.reports().execute(() -> ClientSession.complete(stopped, failure));
         context.timer().shutdownNow();
@@ -388,7 +427,8 @@ public final class SidecarClient implements AutoCloseable {
         private final URI address;
         private final MemberId member;
         private final ClusterId cluster;
-        private final RaftCallback callback;
+        private @Nullable Executor callbackExecutor;
+        private @Nullable SnapshotReceiver snapshotReceiver;
         private Endpoint.@Nullable Credential<String> token;
         private Endpoint.@Nullable Credential<SSLContext> tls;
         private @Nullable SnapshotHandler snapshotHandler;
@@ -396,11 +436,21 @@ public final class SidecarClient implements AutoCloseable {
         private boolean merges;
         private LongSupplier clock = new BootClock();
 
-        private Builder(URI address, MemberId member, ClusterId cluster, RaftCallback callback) {
+        private Builder(URI address, MemberId member, ClusterId cluster) {
             this.address = address;
             this.member = member;
             this.cluster = cluster;
-            this.callback = callback;
+        }
+
+        /**
+         * Runs the callback on the node's own executor, as {@link RaftCallback} describes. By default, it runs on the
+         * client's threads, and must not block.
+         *
+         * @param executor usually the single thread that runs Raft
+         */
+        public Builder callbackExecutor(Executor executor) {
+            callbackExecutor = Objects.requireNonNull(executor, "executor");
+            return this;
         }
 
         /** Sets the source of the token in the sidecar's {@code --node-token-file}. Called for each connection. */
@@ -461,10 +511,18 @@ public final class SidecarClient implements AutoCloseable {
         }
 
         /**
-         * Sets the handler for snapshot data that was sent separately. Without one, the client puts the data into the
-         * message's {@code snapshot.data}, and rejects the snapshot if that field is in use. Data in a message is
-         * limited to half of the heap, and to 2 GiB.
+         * Sets the receiver that stores incoming snapshot data, as in the library. Without a receiver or a {@link
+         * #snapshotHandler}, the client puts the data into the message's {@code snapshot.data}, and rejects the
+         * snapshot if that field is in use. Data in a message is limited to half of the heap, and to 2 GiB.
+         *
+         * @param receiver the receiver, usually a {@link dev.rafthttp.spi.FileSnapshotStore}
          */
+        public Builder snapshotReceiver(SnapshotReceiver receiver) {
+            snapshotReceiver = Objects.requireNonNull(receiver, "receiver");
+            return this;
+        }
+
+        /** Sets a handler that reads snapshot data as a stream. It saves the file of a {@link #snapshotReceiver}. */
         public Builder snapshotHandler(SnapshotHandler handler) {
             snapshotHandler = handler;
             return this;
@@ -479,10 +537,15 @@ public final class SidecarClient implements AutoCloseable {
         /**
          * Returns a new, unstarted client.
          *
-         * @throws IllegalArgumentException if the address is invalid, or TLS is configured but it is not {@code https}
+         * @param callback receives the messages and reports
+         * @throws IllegalArgumentException if the address is invalid, TLS is configured but the address is not {@code
+         *     https}, or there is both a snapshot receiver and a snapshot handler
          */
-        public SidecarClient build() {
-            return new SidecarClient(this);
+        public SidecarClient build(RaftCallback callback) {
+            if (snapshotReceiver != null && snapshotHandler != null) {
+                throw new IllegalArgumentException("set either snapshotReceiver or snapshotHandler, not both");
+            }
+            return new SidecarClient(this, Objects.requireNonNull(callback, "callback"));
         }
     }
 }

@@ -3,8 +3,8 @@ package dev.rafthttp.sidecarclient;
 import java.time.Duration;
 
 /**
- * Observes a {@link SidecarClient}. The methods are called in order on one thread, and must not block. Exceptions are
- * logged.
+ * Observes a {@link SidecarClient}. The methods are called in order on one thread of the client, even if there is a
+ * {@code callbackExecutor}, and must not block. Exceptions are logged.
  */
 public interface SidecarListener {
     /** Called when a session starts. */

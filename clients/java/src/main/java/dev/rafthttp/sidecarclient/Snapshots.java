@@ -11,8 +11,12 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.internal.snapshot.StagedSnapshot;
+import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.RateLimitedLogger;
@@ -24,11 +28,13 @@ import dev.rafthttp.session.Result;
 import dev.rafthttp.session.SendSnapshot;
 import dev.rafthttp.session.SnapshotOffer;
 import dev.rafthttp.session.ToNode;
+import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.ProtocolException;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -37,6 +43,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -67,13 +74,34 @@ final class Snapshots {
     private final Semaphore fetches = new Semaphore(MAX_FETCHES);
     private final ClientSession.Context context;
     private final @Nullable SnapshotHandler handler;
+    private final @Nullable StagingDirectory directory;
+
+    /** A future for each outbound snapshot, which completes when its result has been reported. */
+    private final Set<CompletableFuture<Void>> unreported = ConcurrentHashMap.newKeySet();
 
     /** For each member, a future per unfinished transfer, oldest first. It completes when the transfer may start. */
     @GuardedBy("this") private final Map<MemberId, Set<CompletableFuture<Void>>> turns = new HashMap<>();
 
-    Snapshots(ClientSession.Context context, @Nullable SnapshotHandler handler) {
+    Snapshots(ClientSession.Context context, @Nullable SnapshotHandler handler, @Nullable SnapshotReceiver receiver) {
         this.context = context;
         this.handler = handler;
+        this.directory = receiver == null ? null : new StagingDirectory(receiver);
+    }
+
+    /** Deletes the incomplete files that a crash has left in the receiver's directory. Blocks. */
+    void deleteLeftovers() {
+        try {
+            if (directory != null) {
+                directory.deleteExpired(Instant.now());
+            }
+        } catch (IOException | RuntimeException e) {
+            Reports.LOG.warn("cannot delete incomplete snapshots: {}", Failures.brief(e));
+        }
+    }
+
+    /** Returns a future that completes when the snapshots that are now in progress have been reported. */
+    CompletableFuture<Void> allReported() {
+        return CompletableFuture.allOf(unreported.toArray(CompletableFuture<?>[]::new));
     }
 
     /** Sends a MsgSnap that contains its data. */
@@ -94,6 +122,9 @@ final class Snapshots {
         updateTurns(snapshot.peer(), queue -> queue.add(turn));
         CompletableFuture<Void> result = new CompletableFuture<>();
         result.whenComplete((done, failure) -> transfer.cancel(false));
+        data.cancelWith(() -> transfer.cancel(false));
+        CompletableFuture<Void> reported = new CompletableFuture<>();
+        unreported.add(reported);
         transfer.whenCompleteAsync(
                 (done, failure) -> {
                     connection.close();
@@ -103,8 +134,14 @@ final class Snapshots {
                     } catch (IOException | RuntimeException e) {
                         Reports.LOG.warn("failed to close the data of a snapshot for member {}", snapshot.peer(), e);
                     }
-                    report(snapshot, failure);
-                    context.reports().execute(() -> ClientSession.complete(result, failure));
+                    report(
+                            snapshot,
+                            failure == null ? null : new SnapshotFailedException(snapshot.peer(), failure),
+                            result);
+                    context.reports().execute(() -> {
+                        unreported.remove(reported);
+                        reported.complete(null);
+                    });
                 },
                 context.threads());
         if (session != null) {
@@ -148,12 +185,13 @@ final class Snapshots {
         queue.stream().limit(MAX_TRANSFERS_PER_MEMBER).forEach(turn -> turn.complete(null));
     }
 
-    private void report(Envelope snapshot, @Nullable Throwable failure) {
+    private void report(Envelope snapshot, @Nullable SnapshotFailedException failure, CompletableFuture<Void> result) {
         if (failure != null) {
-            sendLog.warn("failed to send a snapshot to member {}: {}", snapshot.peer(), Failures.brief(failure));
+            sendLog.warn("{}", failure.getMessage());
         }
         SnapshotStatus status = failure == null ? SnapshotStatus.FINISH : SnapshotStatus.FAILURE;
-        context.reports().execute(() -> context.callback().reportSnapshot(snapshot, status));
+        context.reports().toRaft(raft -> raft.reportSnapshot(snapshot, status));
+        context.reports().execute(() -> ClientSession.complete(result, failure));
     }
 
     private static void upload(SnapshotSource data, Connection connection, CompletableFuture<Void> transfer)
@@ -203,6 +241,9 @@ final class Snapshots {
             } catch (Exception e) {
                 session.checkSuspension();
                 rejection = e;
+                if (Failures.cause(e) instanceof RemovedMemberException) {
+                    context.members().rememberRemoved(sender);
+                }
             } finally {
                 Interrupts.clear();
             }
@@ -222,28 +263,44 @@ final class Snapshots {
 
     private CompletionStage<Void> receive(ClientSession session, SnapshotOffer offer, Chunks data) throws Exception {
         Envelope snapshot = ClientSession.decode(offer.getMessage());
+        if (context.members().isFromRemoved(snapshot)) {
+            throw new IOException("member " + snapshot.peer() + " has been removed");
+        }
         Envelope received;
-        if (handler != null && !offer.getInline()) {
+        if (directory != null && !offer.getInline()) {
+            return store(
+                    directory.stage(), snapshot, data, stored -> session.inbox().deliverSnapshot(stored, false));
+        } else if (handler != null && !offer.getInline()) {
             received = handler.receive(snapshot, data, data.size);
             Interrupts.clear();
         } else if (data.size == 0) {
             received = snapshot;
         } else if (!snapshot.message().getSnapshot().getData().isEmpty()) {
-            throw new IOException("the snapshot has separate data as well as snapshot.data; set a SnapshotHandler");
+            throw new IOException(
+                    "the snapshot has separate data as well as snapshot.data; set a SnapshotReceiver or SnapshotHandler");
         } else if (data.size > MAX_IN_MEMORY_BYTES) {
-            throw new IOException("snapshot data of " + data.size + " bytes exceeds the in-memory limit of "
-                    + MAX_IN_MEMORY_BYTES
-                    + " bytes; increase the node's heap, or send it with sendSnapshot to a SnapshotHandler");
+            throw new IOException(
+                    "snapshot data of " + data.size + " bytes exceeds the in-memory limit of "
+                            + MAX_IN_MEMORY_BYTES
+                            + " bytes; increase the node's heap, or send it with sendSnapshot to a SnapshotReceiver or SnapshotHandler");
         } else {
             received = withData(snapshot, data.readAll());
         }
         data.transferTo(OutputStream.nullOutputStream());
-        if (!session.isLive()) {
-            throw new IOException("the session with the sidecar ended");
+        return session.inbox().deliverSnapshot(received, offer.getInline());
+    }
+
+    /** Writes the data to a synced file, and passes that to the node's {@link SnapshotReceiver}. */
+    private CompletionStage<Void> store(StagedSnapshot file, Envelope snapshot, Chunks data, RaftCallback raft)
+            throws IOException {
+        try {
+            file.write(data, data.size);
+            return file.passToReceiver(snapshot, raft)
+                    .whenCompleteAsync((done, failure) -> file.discard(), context.threads());
+        } catch (IOException | RuntimeException | Error e) {
+            file.discard();
+            throw e;
         }
-        return offer.getInline()
-                ? context.callback().process(received)
-                : context.callback().processSnapshot(received);
     }
 
     private static Envelope withData(Envelope snapshot, ByteString data) {

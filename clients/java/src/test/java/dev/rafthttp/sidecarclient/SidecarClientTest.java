@@ -4,6 +4,11 @@ import static dev.rafthttp.raftpb.MessageType.MsgApp;
 import static dev.rafthttp.raftpb.MessageType.MsgHeartbeat;
 import static dev.rafthttp.raftpb.MessageType.MsgProp;
 import static dev.rafthttp.raftpb.MessageType.MsgSnap;
+import static dev.rafthttp.session.Member.Dialect.DIALECT_DEFAULT;
+import static dev.rafthttp.session.Member.Dialect.DIALECT_ETCD;
+import static dev.rafthttp.session.Member.Status.STATUS_LEARNER;
+import static dev.rafthttp.session.Member.Status.STATUS_REMOVED;
+import static dev.rafthttp.session.Member.Status.STATUS_VOTER;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,6 +19,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
@@ -22,6 +28,7 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -36,8 +43,10 @@ import dev.rafthttp.session.Result;
 import dev.rafthttp.session.ToNode;
 import dev.rafthttp.session.Waiting;
 import dev.rafthttp.session.Welcome;
+import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.GeneratedData;
+import dev.rafthttp.testkit.ManualExecutor;
 import dev.rafthttp.testkit.SocketServer;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
@@ -52,6 +61,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -66,6 +76,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -82,7 +93,7 @@ class SidecarClientTest {
     private final List<Loss> losses = new CopyOnWriteArrayList<>();
     private final List<Exception> disconnects = new CopyOnWriteArrayList<>();
     private final AtomicLong clock = new AtomicLong();
-    private SidecarClient client = builder(raft).build();
+    private SidecarClient client = builder().build(raft);
 
     @BeforeEach
     void listen() {
@@ -99,7 +110,7 @@ class SidecarClientTest {
     @ValueSource(booleans = {false, true})
     void shouldAskForMergingOnlyWhenEnabled(boolean merges) throws Exception {
         client.close();
-        client = (merges ? builder(raft).merge(true) : builder(raft)).build();
+        client = (merges ? builder().merge(true) : builder()).build(raft);
 
         assertThat(connect().first.getHello().getMerge()).isEqualTo(merges);
     }
@@ -120,9 +131,9 @@ class SidecarClientTest {
     @Test
     void shouldRepeatUnansweredMembershipInNextHello() throws Exception {
         CompletableFuture<Void> set =
-                client.setPeers(List.of(ClusterMember.voter(PEER, URLS)), List.of(new MemberId(0xc)));
+                client.setMembers(List.of(ClusterMember.voter(PEER, URLS)), List.of(new MemberId(0xc)));
         Wire first = connect();
-        CompletableFuture<Void> changed = client.addPeer(ClusterMember.learner(PEER, URLS));
+        CompletableFuture<Void> changed = client.setMember(ClusterMember.learner(PEER, URLS));
         assertThat(first.read().hasMembership()).isTrue();
         first.write(ToNode.newBuilder().setMembershipResult(Result.getDefaultInstance()));
         assertThat(set).succeedsWithin(TIMEOUT);
@@ -134,7 +145,7 @@ class SidecarClientTest {
         assertThat(membership.getComplete()).isTrue();
         assertThat(membership.getMembersList())
                 .extracting(Member::getId, Member::getStatus)
-                .containsExactly(tuple(0xbL, Member.Status.STATUS_LEARNER), tuple(0xcL, Member.Status.STATUS_REMOVED));
+                .containsExactly(tuple(0xbL, STATUS_LEARNER), tuple(0xcL, STATUS_REMOVED));
         assertThat(changed).isNotDone();
         second.welcome();
         second.write(ToNode.newBuilder().setMembershipResult(Result.newBuilder().setError("invalid URL")));
@@ -142,9 +153,60 @@ class SidecarClientTest {
     }
 
     @Test
+    void shouldKeepRoleNameDialectAndRemovalsWhenPeersAreSet() throws Exception {
+        MemberId added = new MemberId(0xd);
+        List<URI> moved = List.of(URI.create("http://moved:2380"));
+        client.setMembers(
+                List.of(
+                        ClusterMember.learner(LOCAL, URLS),
+                        ClusterMember.learner(PEER, URLS).withName("bert").withDialect(Dialect.ETCD),
+                        ClusterMember.voter(new MemberId(0xe), URLS)),
+                List.of(new MemberId(0xc)));
+
+        client.setPeers(Map.of(PEER, moved, added, URLS));
+
+        assertThat(connect().first.getHello().getMembership().getMembersList())
+                .extracting(Member::getId, Member::getStatus, Member::getName, Member::getDialect, Member::getUrlsList)
+                .containsExactlyInAnyOrder(
+                        tuple(0xaL, STATUS_LEARNER, "", DIALECT_DEFAULT, List.of("http://b:2380")),
+                        tuple(0xbL, STATUS_LEARNER, "bert", DIALECT_ETCD, List.of("http://moved:2380")),
+                        tuple(0xcL, STATUS_REMOVED, "", DIALECT_DEFAULT, List.of()),
+                        tuple(0xdL, STATUS_VOTER, "", DIALECT_DEFAULT, List.of("http://b:2380")));
+    }
+
+    @Test
+    void shouldRepeatRemovalOfSenderInNextHello() throws Exception {
+        client = builder().build(new RaftCallback() {
+            @Override
+            public CompletionStage<Void> process(Envelope envelope) throws Exception {
+                return raft.process(envelope);
+            }
+
+            @Override
+            public boolean isIdRemoved(MemberId id) {
+                return id.equals(PEER);
+            }
+        });
+        Wire first = connect();
+
+        first.deliver(message(MsgHeartbeat, 1));
+        Membership membership = first.read().getMembership();
+        first.socket.close();
+
+        assertThat(membership.getComplete())
+                .as("replaces the peers in the options")
+                .isFalse();
+        assertThat(membership.getMembersList())
+                .extracting(Member::getId, Member::getStatus)
+                .containsExactly(tuple(0xbL, STATUS_REMOVED));
+        assertThat(new Wire().first.getHello().getMembership()).isEqualTo(membership);
+        assertThat(raft.processed()).isEmpty();
+    }
+
+    @Test
     void shouldRereadTokenFileForEachConnection(@TempDir Path directory) throws Exception {
         Path file = Files.writeString(directory.resolve("token"), "old\n");
-        client = builder(raft).tokenFile(file).build();
+        client = builder().tokenFile(file).build(raft);
         Wire first = connect();
 
         Files.writeString(file, "new\n");
@@ -192,18 +254,17 @@ class SidecarClientTest {
     @Test
     void shouldReportGroupLossAndNotWaitForGroupMessage() throws Exception {
         List<String> calls = new CopyOnWriteArrayList<>();
-        client = builder(new RaftCallback() {
-                    @Override
-                    public CompletionStage<Void> process(Envelope envelope) {
-                        return new CompletableFuture<>();
-                    }
+        client = builder().build(new RaftCallback() {
+            @Override
+            public CompletionStage<Void> process(Envelope envelope) {
+                return new CompletableFuture<>();
+            }
 
-                    @Override
-                    public void reportDropped(MemberId peer, long group, DropReason reason) {
-                        calls.add(peer + " " + group + " " + reason);
-                    }
-                })
-                .build();
+            @Override
+            public void reportDropped(MemberId peer, long group, DropReason reason) {
+                calls.add(peer + " " + group + " " + reason);
+            }
+        });
         Wire sidecar = connect();
 
         sidecar.write(ToNode.newBuilder().setMessage(ClientSession.encode(new Envelope(PEER, 7, message(MsgApp, 1)))));
@@ -283,6 +344,77 @@ class SidecarClientTest {
         assertThat(raft.processed()).containsExactly(message(MsgApp, 1));
     }
 
+    @ParameterizedTest
+    @CsvSource({"0, MsgProp", "0, MsgApp", "7, MsgProp"})
+    void shouldDiscardExecutorBacklogWhenProcessWasSuspended(long group, MessageType type) throws Exception {
+        ManualExecutor raftThread = new ManualExecutor();
+        client = builder().callbackExecutor(raftThread).build(raft);
+        raft.onProcess(message -> clock.addAndGet(SECONDS.toNanos(4)));
+        Wire sidecar = connect();
+        for (int i = 1; i <= 100; i++) {
+            sidecar.write(
+                    ToNode.newBuilder().setMessage(ClientSession.encode(new Envelope(PEER, group, message(type, i)))));
+        }
+        awaitRead(sidecar);
+
+        raftThread.runAll();
+
+        assertThat(raft.processed()).containsExactly(message(type, 1));
+        await().until(() -> !disconnects.isEmpty());
+        assertThat(disconnects.get(0)).hasMessageContaining("suspended");
+    }
+
+    @Test
+    void shouldDiscardExecutorBacklogWithItsSession() throws Exception {
+        ManualExecutor raftThread = new ManualExecutor();
+        long usedBefore = MemoryBudget.ofProcess().usedBytes();
+        client = builder().callbackExecutor(raftThread).build(raft);
+        Wire first = connect();
+        first.deliver(message(MsgProp, 1));
+        first.deliver(message(MsgApp, 2));
+        awaitRead(first);
+
+        first.socket.close();
+        Wire second = new Wire().welcome();
+        assertThat(MemoryBudget.ofProcess().usedBytes()).isEqualTo(usedBefore);
+        second.deliver(message(MsgProp, 3));
+
+        await().untilAsserted(() -> {
+            raftThread.runAll();
+            assertThat(raft.processed()).containsExactly(message(MsgProp, 3));
+        });
+    }
+
+    /** Waits until the client has read all earlier frames. */
+    private void awaitRead(Wire sidecar) throws IOException {
+        sidecar.write(ToNode.newBuilder()
+                .setLoss(dev.rafthttp.session.Loss.newBuilder().setReason("empty")));
+        await().until(() -> !losses.isEmpty());
+    }
+
+    @Test
+    void shouldNotReportUnknownPeerAsUnreachable() throws Exception {
+        Wire sidecar = connect();
+
+        for (DropReason reason : List.of(DropReason.UNKNOWN_PEER, DropReason.UNREACHABLE)) {
+            sidecar.write(ToNode.newBuilder()
+                    .setLoss(dev.rafthttp.session.Loss.newBuilder()
+                            .setMember(reason == DropReason.UNREACHABLE ? PEER.value() : 0xc)
+                            .setReason(reason.label())));
+        }
+
+        await().untilAsserted(() -> assertThat(raft.unreachable()).containsExactly(PEER));
+    }
+
+    @Test
+    void shouldRejectSnapshotReceiverTogetherWithHandler(@TempDir Path directory) {
+        SidecarClient.Builder both = builder()
+                .snapshotReceiver(new FileSnapshotStore(directory))
+                .snapshotHandler((snapshot, data, size) -> snapshot);
+
+        assertThatThrownBy(() -> both.build(raft)).hasMessageContaining("not both");
+    }
+
     @Test
     void shouldNotBlameSidecarWhenProcessWasSuspended() throws Exception {
         Wire sidecar = connect();
@@ -349,7 +481,7 @@ class SidecarClientTest {
     @Test
     void shouldStartSnapshotOnlyAfterMembershipResult() throws Exception {
         Wire sidecar = connect();
-        CompletableFuture<Void> added = client.addPeer(ClusterMember.voter(PEER, URLS));
+        CompletableFuture<Void> added = client.setMember(ClusterMember.voter(PEER, URLS));
         client.send(message(MsgSnap, 1));
         assertThat(sidecar.read().hasMembership()).isTrue();
 
@@ -438,16 +570,14 @@ class SidecarClientTest {
     @MethodSource("sharedCases")
     void shouldSurviveFaultySidecar(String name, List<String> steps) throws Exception {
         BlockingQueue<String> events = new LinkedBlockingQueue<>();
-        client = builder(envelope -> {
-                    Message message = envelope.message();
-                    events.add(
-                            message.getType() == MsgSnap
-                                    ? "snapshot of "
-                                            + message.getSnapshot().getData().size()
-                                    : "message from " + envelope.peer());
-                    return RaftCallback.ACCEPTED;
-                })
-                .build();
+        client = builder().build(envelope -> {
+            Message message = envelope.message();
+            events.add(
+                    message.getType() == MsgSnap
+                            ? "snapshot of " + message.getSnapshot().getData().size()
+                            : "message from " + envelope.peer());
+            return RaftCallback.ACCEPTED;
+        });
         long start = System.nanoTime();
         client.start();
         Deque<Wire> wires = new ArrayDeque<>();
@@ -498,12 +628,13 @@ class SidecarClientTest {
     @ParameterizedTest
     @ValueSource(strings = {"ftp://host:1", "http://host", "unix:relative", "host"})
     void shouldRejectInvalidAddress(String address) {
-        assertThatThrownBy(SidecarClient.builder(URI.create(address), LOCAL, new ClusterId(1), raft)::build)
+        assertThatThrownBy(() -> SidecarClient.builder(URI.create(address), LOCAL, new ClusterId(1))
+                        .build(raft))
                 .hasMessageContaining(address);
     }
 
-    private SidecarClient.Builder builder(RaftCallback callback) {
-        return SidecarClient.builder(server.url(), LOCAL, new ClusterId(1), callback)
+    private SidecarClient.Builder builder() {
+        return SidecarClient.builder(server.url(), LOCAL, new ClusterId(1))
                 .clock(clock::get)
                 .listener(new SidecarListener() {
                     @Override

@@ -1,14 +1,11 @@
 package dev.rafthttp.microraft;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.sidecarclient.ClusterMember;
 import io.microraft.RaftEndpoint;
 import io.microraft.report.RaftNodeReport;
-import java.net.URI;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,12 +18,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupPeers {
     private final MemberEndpoint local;
-    private final Map<MemberId, ClusterMember> added = new HashMap<>();
-    private final Set<MemberId> notified = new HashSet<>();
+    private final Map<MemberId, Added> added = new HashMap<>();
     private final Set<MemberId> removed = ConcurrentHashMap.newKeySet();
     private Set<RaftEndpoint> members = Set.of();
     private Set<RaftEndpoint> committed = Set.of();
     private volatile @Nullable RaftEndpoint leader;
+
+    private record Added(MemberEndpoint member, boolean isLearner) {}
 
     GroupPeers(MemberEndpoint local) {
         this.local = local;
@@ -47,18 +45,15 @@ final class GroupPeers {
     }
 
     private void put(MemberEndpoint member, boolean isLearner, ManagedLink link) {
-        ClusterMember known = added.get(member.id());
-        List<URI> urls = known == null ? member.urls() : known.urls();
+        Added known = added.get(member.id());
+        Added peer = new Added(known == null ? member : known.member, isLearner);
         // The log never records a move. Its URLs would cut this member off from a leader that has moved since.
         if (known == null && member.equals(leader) && link.isRemoteElsewhere(member)) {
             return;
         }
-        if (!urls.isEmpty() && !removed.contains(member.id())) {
-            ClusterMember peer =
-                    isLearner ? ClusterMember.learner(member.id(), urls) : ClusterMember.voter(member.id(), urls);
-            if (!peer.equals(added.put(member.id(), peer))) {
-                link.addPeer(peer);
-            }
+        if (!peer.member.urls().isEmpty() && !removed.contains(member.id()) && !peer.equals(known)) {
+            added.put(member.id(), peer);
+            link.addPeer(peer.member, isLearner);
         }
     }
 
@@ -74,13 +69,16 @@ final class GroupPeers {
                 .filter(member -> !now.contains(member))
                 .map(GroupPeers::id)
                 .forEach(removed::add);
-        now.forEach(member -> removed.remove(id(member)));
-        leader = newLeader;
-        for (MemberId id : List.copyOf(notified)) {
-            if (!isRemoved(id)) {
-                notified.remove(id);
-                link.forgetPeer(id);
+        boolean wasLeader = local.equals(leader);
+        for (RaftEndpoint member : now) {
+            if (removed.remove(id(member)) && wasLeader) {
+                link.forgetPeer(id(member));
             }
+        }
+        leader = newLeader;
+        if (wasLeader != local.equals(newLeader)) {
+            // A sidecar's client remembers the results of isRemoved, which have now changed.
+            removed.stream().filter(id -> !id.equals(local.id())).forEach(link::forgetPeer);
         }
         Collection<RaftEndpoint> voters = report.getEffectiveMembers().getVotingMembers();
         now.forEach(member -> put((MemberEndpoint) member, !voters.contains(member), link));
@@ -93,13 +91,7 @@ final class GroupPeers {
             if (!now.contains(member)
                     && !member.equals(local)
                     && (added.remove(id(member)) != null || removed.contains(id(member)))) {
-                notified.remove(id(member));
                 link.forgetPeer(id(member));
-            }
-        }
-        for (MemberId id : removed) {
-            if (isRemoved(id) && !id.equals(local.id()) && notified.add(id)) {
-                link.notifyRemoved(id);
             }
         }
         members = now;

@@ -2,11 +2,13 @@ package dev.rafthttp.microraft;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransport;
 import io.microraft.RaftNode;
 import io.microraft.RaftNode.RaftNodeBuilder;
 import io.microraft.model.RaftModelFactory;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import java.io.IOException;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
@@ -21,7 +23,12 @@ final class GroupReplica {
     private final LeadershipTransfer transfer;
 
     /** State shared by all replicas on a member. */
-    record Host(MemberId id, ManagedLink link, OperationCodec operations, LongFunction<MemberId> memberOf) {}
+    record Host(
+            MemberId id,
+            RaftTransport transport,
+            OperationCodec operations,
+            LongFunction<MemberId> memberOf,
+            Set<MemberId> reachable) {}
 
     /** @param terminated called on {@code thread} when the node terminates for any reason */
     GroupReplica(
@@ -32,8 +39,8 @@ final class GroupReplica {
             Consumer<GroupReplica> terminated) {
 
         RaftpbMapping mapping = new RaftpbMapping(group, MODELS, host.operations);
-        callback = new MicroRaftCallback(host.id, mapping, removed -> {});
-        MicroRaftTransport transport = MicroRaftTransport.of(callback, host.link, group, host.memberOf);
+        callback = new MicroRaftCallback(host.id, mapping, removed -> {}, id -> false, host.reachable);
+        MicroRaftTransport transport = MicroRaftTransport.of(callback, host.transport, group, host.memberOf);
         node = options.setGroupId(group)
                 .setModelFactory(MODELS)
                 .setTransport(transport)

@@ -10,7 +10,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The builder options that select and configure the library or a sidecar. Not thread-safe. */
@@ -21,7 +21,7 @@ final class LinkOptions {
     private @Nullable Consumer<JettyRaftTransport.Builder> listen;
     private @Nullable Consumer<JettyRaftTransport.Builder> transport;
     private @Nullable Path uploadDirectory;
-    private @Nullable Function<RaftCallback, SidecarClient.Builder> sidecar;
+    private @Nullable Supplier<SidecarClient.Builder> sidecar;
 
     /**
      * The member's side of a link.
@@ -53,8 +53,8 @@ final class LinkOptions {
     }
 
     void sidecar(URI address, Consumer<SidecarClient.Builder> options) {
-        sidecar = callback -> {
-            SidecarClient.Builder client = SidecarClient.builder(address, local.id(), cluster, callback);
+        sidecar = () -> {
+            SidecarClient.Builder client = SidecarClient.builder(address, local.id(), cluster);
             options.accept(client);
             return client;
         };
@@ -79,7 +79,7 @@ final class LinkOptions {
     ManagedLink build(Owner owner) {
         if (sidecar != null) {
             rejectTransportOptions("a sidecar; use the sidecar's options instead");
-            return new SidecarLink(sidecar, owner);
+            return SidecarLink.of(sidecar.get(), owner);
         }
         members.forEach(LinkOptions::requireUrl);
         requireUrl(local);

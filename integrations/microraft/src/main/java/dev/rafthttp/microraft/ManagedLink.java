@@ -1,33 +1,37 @@
 package dev.rafthttp.microraft;
 
-import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.sidecarclient.ClusterMember;
-import java.util.concurrent.CompletionStage;
 
-/** A link with groups, snapshot uploads and peers, on the library or a sidecar. No method blocks. */
+/**
+ * A transport whose peers the member manages. It changes them one at a time, because {@link RaftTransport#setPeers}
+ * knows no learners, and would drop the members whose URLs are configured elsewhere. No method blocks.
+ */
 interface ManagedLink extends PeerLink {
-    @Override
-    default void send(Message message) {
-        send(Envelope.of(message));
-    }
-
-    void send(Envelope envelope);
-
-    /** Sends a chunk that {@link ChunkUploads} has taken out of its message. */
-    CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data);
+    RaftTransport transport();
 
     /** Adds a member, which may be the local one, or changes whether it is a learner. */
-    void addPeer(ClusterMember peer);
+    void addPeer(MemberEndpoint member, boolean isLearner);
 
     /** Returns whether a member was accepted as a remote at other URLs, and {@link #addPeer} would replace those. */
     boolean isRemoteElsewhere(MemberEndpoint member);
 
-    /** Disconnects from a member, and undoes {@link #notifyRemoved}. */
+    /** Disconnects from a member. The callback's {@code isIdRemoved} decides anew whether it is told to stop. */
     void forgetPeer(MemberId id);
 
-    /** Mirrors the callback's {@code isIdRemoved}, which a sidecar cannot call. */
-    void notifyRemoved(MemberId id);
+    @Override
+    default void start() {
+        transport().start();
+    }
+
+    @Override
+    default void send(Message message) {
+        transport().send(message);
+    }
+
+    @Override
+    default void close() {
+        transport().close();
+    }
 }

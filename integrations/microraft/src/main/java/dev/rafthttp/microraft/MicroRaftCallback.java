@@ -9,7 +9,9 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import io.microraft.RaftNode;
 import java.io.IOException;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -31,6 +33,13 @@ public final class MicroRaftCallback implements RaftCallback {
     private final SequenceNumbers sequenceNumbers = new SequenceNumbers();
     private final Consumer<RemovedMemberException> removed;
     private final Predicate<MemberId> isRemoved;
+
+    /**
+     * The peers that have sent a message since they were last reported as unreachable. That works on every transport,
+     * and is enough: only a leader asks, and its followers respond to every heartbeat.
+     */
+    private final Set<MemberId> reachable;
+
     private final AtomicBoolean isWatching = new AtomicBoolean();
     private volatile @Nullable RaftNode node;
 
@@ -42,14 +51,17 @@ public final class MicroRaftCallback implements RaftCallback {
      *     to terminate
      */
     public MicroRaftCallback(MemberId member, RaftpbMapping mapping, Consumer<RemovedMemberException> removed) {
-        this(member, mapping, removed, id -> false);
+        this(member, mapping, removed, id -> false, ConcurrentHashMap.newKeySet());
     }
 
+    /** @param reachable a thread-safe set, which the groups of a member share */
     MicroRaftCallback(
             MemberId member,
             RaftpbMapping mapping,
             Consumer<RemovedMemberException> removed,
-            Predicate<MemberId> isRemoved) {
+            Predicate<MemberId> isRemoved,
+            Set<MemberId> reachable) {
+        this.reachable = reachable;
         this.isRemoved = isRemoved;
         this.member = member;
         this.mapping = mapping;
@@ -72,6 +84,7 @@ public final class MicroRaftCallback implements RaftCallback {
      */
     @Override
     public CompletionStage<Void> process(Envelope envelope) throws IOException {
+        reachable.add(envelope.peer());
         return process(envelope.message());
     }
 
@@ -101,13 +114,11 @@ public final class MicroRaftCallback implements RaftCallback {
         return isRemoved.test(id);
     }
 
-    /**
-     * Logs that the member is unreachable. No further action is needed, because MicroRaft detects missing responses
-     * itself.
-     */
+    /** Records that the member is unreachable. MicroRaft detects missing responses itself. */
     @Override
     public void reportUnreachable(MemberId id) {
         LOG.debug("member {}: peer {} is unreachable", member, id);
+        reachable.remove(id);
     }
 
     /**
@@ -129,6 +140,10 @@ public final class MicroRaftCallback implements RaftCallback {
         LOG.error("member {} was removed from the cluster: {}; stopping", member, cause.getMessage());
         node().terminate();
         removed.accept(cause);
+    }
+
+    boolean isReachable(MemberId peer) {
+        return reachable.contains(peer);
     }
 
     RaftpbMapping mapping() {

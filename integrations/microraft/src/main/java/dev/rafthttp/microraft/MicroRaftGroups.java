@@ -9,7 +9,6 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.sidecarclient.ClusterMember;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.microraft.RaftNode;
@@ -79,7 +78,7 @@ public final class MicroRaftGroups implements AutoCloseable {
         MemberId id = builder.local.id();
         link = builder.links.build(new LinkOptions.Owner(
                 new Receiver(), options -> options.groups(true), this::onDraining, onFailure::accept));
-        host = new GroupReplica.Host(id, link, operations, builder.memberOf);
+        host = new GroupReplica.Host(id, link.transport(), operations, builder.memberOf, ConcurrentHashMap.newKeySet());
         threads = IntStream.range(0, builder.threads)
                 .mapToObj(i -> Executors.newSingleThreadScheduledExecutor(
                         task -> new Thread(task, "microraft-" + id + "-" + i)))
@@ -117,7 +116,7 @@ public final class MicroRaftGroups implements AutoCloseable {
      */
     public void addPeer(MemberEndpoint member) {
         LinkOptions.requireUrl(member);
-        link.addPeer(ClusterMember.voter(member.id(), member.urls()));
+        link.addPeer(member, false);
     }
 
     /** Disconnects from a member that no longer hosts replicas of the local groups, without blocking. */
@@ -240,10 +239,7 @@ public final class MicroRaftGroups implements AutoCloseable {
         return replicas.get(envelope.group());
     }
 
-    /**
-     * Dispatches received messages to replicas. Ignores notifications about unreachable members and snapshot results,
-     * because MicroRaft retries on its own.
-     */
+    /** Dispatches received messages to replicas. Ignores drops and snapshot results, because MicroRaft retries. */
     private final class Receiver implements RaftCallback {
         @Override
         public CompletionStage<Void> process(Envelope envelope) throws IOException {
@@ -256,6 +252,11 @@ public final class MicroRaftGroups implements AutoCloseable {
                 replica.process(envelope);
             }
             return ACCEPTED;
+        }
+
+        @Override
+        public void reportUnreachable(MemberId id) {
+            host.reachable().remove(id);
         }
 
         @Override

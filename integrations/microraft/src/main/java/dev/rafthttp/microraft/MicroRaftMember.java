@@ -1,7 +1,6 @@
 package dev.rafthttp.microraft;
 
 import dev.rafthttp.ClusterId;
-import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
@@ -24,6 +23,7 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -59,7 +59,8 @@ public final class MicroRaftMember implements AutoCloseable {
         RaftpbMapping mapping = new RaftpbMapping(builder.cluster, models, operations);
         GroupPeers peers = new GroupPeers(builder.local);
         onFailure = builder.onFailure;
-        MicroRaftCallback callback = new MicroRaftCallback(id, mapping, onFailure::accept, peers::isRemoved);
+        MicroRaftCallback callback =
+                new MicroRaftCallback(id, mapping, onFailure::accept, peers::isRemoved, ConcurrentHashMap.newKeySet());
         link = builder.newLink(new LinkOptions.Owner(
                 callback,
                 options -> options.remotePolicy((remote, urls) -> peers.admits(remote)),
@@ -72,15 +73,14 @@ public final class MicroRaftMember implements AutoCloseable {
             Transport transport;
             if (link instanceof ManagedLink managed) {
                 peers.begin(builder.initialMembers, managed);
-                transport = new Sender(
-                        MicroRaftTransport.of(callback, managed, Envelope.NO_GROUP, MemberId::new),
-                        to -> peers.add(to, managed));
+                transport =
+                        new Sender(new MicroRaftTransport(callback, managed.transport()), to -> peers.add(to, managed));
                 options.setRaftNodeReportListener(report -> {
                     peers.follow(report, managed);
                     reports.accept(report);
                 });
             } else {
-                transport = new MicroRaftTransport(callback, link::send, link::isReachable);
+                transport = new MicroRaftTransport(callback, link::send);
             }
             node = options.setGroupId(builder.cluster)
                     .setModelFactory(models)

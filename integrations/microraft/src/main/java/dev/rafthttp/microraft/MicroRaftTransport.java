@@ -43,18 +43,18 @@ public final class MicroRaftTransport implements Transport {
     private long lastAcceptedIndex;
 
     /**
-     * Creates an adapter for an in-process transport. Snapshot chunks of 512 KiB or more are sent as snapshot data, so
+     * Creates an adapter for the library or a sidecar. Snapshot chunks of 512 KiB or more are sent as snapshot data, so
      * each member's transport must have a {@link ChunkReceiver} as its {@code snapshotReceiver}.
      *
      * @param callback the callback that receives this node's messages. The two share their mapping, and what is known
-     *     about appends in flight
+     *     about the peers and the appends in flight
      * @param transport a transport with the other members as peers; the caller starts and closes it
      */
     public MicroRaftTransport(MicroRaftCallback callback, RaftTransport transport) {
         this(
                 callback,
                 transport::send,
-                peer -> transport.activeSince(peer).isPresent(),
+                callback::isReachable,
                 new ChunkUploads(
                         callback.mapping(),
                         transport::send,
@@ -66,27 +66,28 @@ public final class MicroRaftTransport implements Transport {
      *
      * @param callback the callback that receives this node's messages
      * @param send sends a message; called on MicroRaft's thread and must not block
-     * @param isReachable returns whether a member is believed to be reachable; must not block
      */
-    public MicroRaftTransport(MicroRaftCallback callback, Consumer<Message> send, Predicate<MemberId> isReachable) {
-        this(callback, send, isReachable, null);
+    public MicroRaftTransport(MicroRaftCallback callback, Consumer<Message> send) {
+        this(callback, send, callback::isReachable, null);
     }
 
     /**
-     * Returns an adapter for the library or a sidecar.
+     * Returns an adapter for one of many groups.
      *
      * @param memberOf maps a replica ID to the member that hosts the replica
      */
     static MicroRaftTransport of(
-            MicroRaftCallback callback, ManagedLink link, long group, LongFunction<MemberId> memberOf) {
+            MicroRaftCallback callback, RaftTransport transport, long group, LongFunction<MemberId> memberOf) {
         Function<Message, Envelope> wrap = message -> new Envelope(memberOf.apply(message.getTo()), group, message);
-        Consumer<Message> send = message -> link.send(wrap.apply(message));
+        Consumer<Message> send = message -> transport.send(wrap.apply(message));
         return new MicroRaftTransport(
                 callback,
                 send,
-                replica -> link.isReachable(memberOf.apply(replica.value())),
+                replica -> callback.isReachable(memberOf.apply(replica.value())),
                 new ChunkUploads(
-                        callback.mapping(), send, (message, data) -> link.sendSnapshot(wrap.apply(message), data)));
+                        callback.mapping(),
+                        send,
+                        (message, data) -> transport.sendSnapshot(wrap.apply(message), data)));
     }
 
     private MicroRaftTransport(

@@ -1,6 +1,5 @@
 package dev.rafthttp.microraft;
 
-import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.raftpb.Message;
 
@@ -23,11 +22,6 @@ public interface PeerLink extends AutoCloseable {
             }
 
             @Override
-            public boolean isReachable(MemberId peer) {
-                return transport.activeSince(peer).isPresent();
-            }
-
-            @Override
             public void close() {
                 transport.close();
             }
@@ -39,9 +33,6 @@ public interface PeerLink extends AutoCloseable {
 
     /** Sends a message to the member in its {@code to} field, or drops it. Must not block. */
     void send(Message message);
-
-    /** Returns whether a peer is believed to be reachable. Must not block. */
-    boolean isReachable(MemberId peer);
 
     /** Returns whether this process can send and receive at all. True by default. */
     default boolean isConnected() {

@@ -1,12 +1,8 @@
 package dev.rafthttp.microraft;
 
-import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.SnapshotSource;
-import dev.rafthttp.sidecarclient.ClusterMember;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.util.Collections;
-import java.util.concurrent.CompletionStage;
 
 /** Connects a member to its peers through an in-process transport. */
 record TransportLink(MemberId local, JettyRaftTransport transport, ChunkReceiver uploads) implements ManagedLink {
@@ -19,24 +15,9 @@ record TransportLink(MemberId local, JettyRaftTransport transport, ChunkReceiver
     }
 
     @Override
-    public void start() {
-        transport.start();
-    }
-
-    @Override
-    public void send(Envelope envelope) {
-        transport.send(envelope);
-    }
-
-    @Override
-    public CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {
-        return transport.sendSnapshot(snapshot, data);
-    }
-
-    @Override
-    public void addPeer(ClusterMember peer) {
-        if (!peer.id().equals(local)) {
-            transport.addPeer(peer.id(), peer.urls());
+    public void addPeer(MemberEndpoint member, boolean isLearner) {
+        if (!member.id().equals(local)) {
+            transport.addPeer(member.id(), member.urls());
         }
     }
 
@@ -51,16 +32,6 @@ record TransportLink(MemberId local, JettyRaftTransport transport, ChunkReceiver
     @Override
     public void forgetPeer(MemberId id) {
         transport.removePeer(id);
-    }
-
-    @Override
-    public void notifyRemoved(MemberId id) {
-        // The transport calls the callback's isIdRemoved instead.
-    }
-
-    @Override
-    public boolean isReachable(MemberId peer) {
-        return transport.activeSince(peer).isPresent();
     }
 
     @Override

@@ -116,7 +116,7 @@ class LinearizableReadIT {
                         .setLeaderHeartbeatPeriodSecs(1)
                         .setLeaderHeartbeatTimeoutSecs(3)
                         .build())
-                .setTransport(new MicroRaftTransport(callback(id), message -> network.accept(message), peer -> true))
+                .setTransport(new MicroRaftTransport(callback(id), message -> network.accept(message)))
                 .setStateMachine(new NoOpStateMachine())
                 .build();
         callback(id).attach(node);

@@ -3,21 +3,21 @@ package dev.rafthttp.microraft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.microraft.fixture.MicroRaftMessages;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.testkit.Stubs;
+import io.microraft.RaftNode;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.message.RaftMessage;
+import java.io.IOException;
 import java.lang.reflect.Proxy;
-import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class MicroRaftTransportTest {
@@ -27,7 +27,6 @@ class MicroRaftTransportTest {
     private final RaftpbMapping mapping =
             new RaftpbMapping(MicroRaftMessages.GROUP, new DefaultRaftModelFactory(), OperationCodec.strings());
     private final List<Message> sent = new ArrayList<>();
-    private final Set<MemberId> reachable = new HashSet<>();
     private final MicroRaftCallback callback = new MicroRaftCallback(new MemberId(1), mapping, removed -> {});
     private final MicroRaftTransport transport = new MicroRaftTransport(callback, recording());
 
@@ -71,24 +70,25 @@ class MicroRaftTransportTest {
     @Test
     @ExpectedErrors("IllegalStateException: simulated failure")
     void shouldLogErrorWhenSendFails() {
-        MicroRaftTransport closed = new MicroRaftTransport(
-                callback,
-                message -> {
-                    throw new IllegalStateException("simulated failure");
-                },
-                reachable::contains);
+        MicroRaftTransport closed = new MicroRaftTransport(callback, message -> {
+            throw new IllegalStateException("simulated failure");
+        });
 
         assertErrorLogged(closed, random.vote(true), "to member 2");
     }
 
     @Test
-    void shouldDelegateReachabilityToTransport() {
-        assertThat(transport.isReachable(new MemberEndpoint(TWO))).isFalse();
+    void shouldCountPeerAsReachableFromItsMessageUntilNextReport() throws IOException {
+        MemberEndpoint peer = new MemberEndpoint(TWO);
+        callback.attach(Stubs.of(RaftNode.class, (method, arguments) -> null));
+        assertThat(transport.isReachable(peer)).isFalse();
 
-        reachable.add(TWO);
-
-        assertThat(transport.isReachable(new MemberEndpoint(TWO))).isTrue();
+        callback.process(new Envelope(TWO, Envelope.NO_GROUP, mapping.write(MemberEndpoint.of(1), random.vote(true))));
+        assertThat(transport.isReachable(peer)).isTrue();
         assertThat(transport.isReachable(() -> "no member")).isFalse();
+
+        callback.reportUnreachable(TWO);
+        assertThat(transport.isReachable(peer)).isFalse();
     }
 
     private static void assertErrorLogged(MicroRaftTransport transport, RaftMessage message, String end) {
@@ -110,9 +110,6 @@ class MicroRaftTransportTest {
                         case "send" -> {
                             sent.add((Message) arguments[0]);
                             return null;
-                        }
-                        case "activeSince" -> {
-                            return reachable.contains(arguments[0]) ? Optional.of(Instant.EPOCH) : Optional.empty();
                         }
                         default -> throw new AssertionError(method);
                     }

@@ -54,7 +54,7 @@ class StallWatchIT {
                     .setLeaderHeartbeatPeriodSecs(1)
                     .setLeaderHeartbeatTimeoutSecs(1)
                     .build())
-            .setTransport(new MicroRaftTransport(callback, message -> sent.add(message.getType()), peer -> true))
+            .setTransport(new MicroRaftTransport(callback, message -> sent.add(message.getType())))
             .setStateMachine(new NoOpStateMachine())
             .build();
 

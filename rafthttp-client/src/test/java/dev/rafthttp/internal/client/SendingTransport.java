@@ -109,13 +109,11 @@ final class SendingTransport implements RaftTransport {
         return manager.sendSnapshot(snapshot, data);
     }
 
-    @Override
-    public void setSnapshotRate(long bytesPerSecond) {
+    void setSnapshotRate(long bytesPerSecond) {
         manager.setSnapshotRate(bytesPerSecond);
     }
 
-    @Override
-    public long snapshotRate() {
+    long snapshotRate() {
         return manager.snapshotRate();
     }
 
@@ -124,43 +122,35 @@ final class SendingTransport implements RaftTransport {
         manager.setPeers(members);
     }
 
-    @Override
-    public void addPeer(MemberId id, List<URI> urls) {
+    void addPeer(MemberId id, List<URI> urls) {
         manager.addPeer(id, urls);
     }
 
-    @Override
-    public void addPeer(MemberId id, List<URI> urls, Dialect dialect) {
+    void addPeer(MemberId id, List<URI> urls, Dialect dialect) {
         manager.addPeer(id, urls, dialect);
     }
 
-    @Override
-    public void addRemote(MemberId id, List<URI> urls) {
+    void addRemote(MemberId id, List<URI> urls) {
         manager.addRemote(id, urls);
     }
 
-    @Override
-    public void updatePeer(MemberId id, List<URI> urls) {
+    void updatePeer(MemberId id, List<URI> urls) {
         manager.updatePeer(id, urls);
     }
 
-    @Override
-    public void removePeer(MemberId id) {
+    void removePeer(MemberId id) {
         manager.removePeer(id);
     }
 
-    @Override
-    public Optional<Instant> activeSince(MemberId id) {
+    Optional<Instant> activeSince(MemberId id) {
         return manager.activeSince(id);
     }
 
-    @Override
-    public int activePeers() {
+    int activePeers() {
         return manager.activePeers();
     }
 
-    @Override
-    public TransportStatus status() {
+    TransportStatus status() {
         return manager.status();
     }
 }

@@ -17,7 +17,6 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
@@ -31,6 +30,7 @@ import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.ExpectedErrors;
 import java.io.ByteArrayInputStream;
@@ -270,7 +270,7 @@ class SnapshotSenderIT {
     /** The chunks must be small, because etcd aborts a request if no body data arrives for 5 seconds. */
     @Test
     void shouldSendSmallChunksToEtcdAtMinimumRate() throws Exception {
-        int rate = RaftTransport.MIN_SNAPSHOT_RATE;
+        int rate = SnapshotRateLimiter.MIN_RATE;
         respond(NO_CONTENT);
         start(pullConfig().snapshotRate(rate));
         long start = System.nanoTime();

@@ -8,7 +8,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.config.TransportConfig;
@@ -63,11 +62,11 @@ final class Transports {
         return new TransportRuntime(config, new RecordingCallback(), List.of(), TransportHooks.NONE);
     }
 
-    static PeerStatus peer(RaftTransport transport) {
+    static PeerStatus peer(SendingTransport transport) {
         return transport.status().peers().get(0);
     }
 
-    static LaneStatus lane(RaftTransport transport, Lane lane) {
+    static LaneStatus lane(SendingTransport transport, Lane lane) {
         return Objects.requireNonNull(peer(transport).lanes().get(lane));
     }
 

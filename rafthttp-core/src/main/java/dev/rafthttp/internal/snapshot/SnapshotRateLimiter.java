@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.snapshot;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.util.Clock;
 import java.util.concurrent.TimeUnit;
@@ -11,6 +10,8 @@ import java.util.concurrent.TimeUnit;
  * the transfers take turns, and a stalled one uses nothing. Thread-safe.
  */
 public final class SnapshotRateLimiter {
+    /** The lowest rate, in bytes per second; see {@code JettyRaftTransport.MIN_SNAPSHOT_RATE}. */
+    public static final int MIN_RATE = 32 << 10;
 
     /** The maximum burst duration. Bursts let a sender make up for a timer that fired late. */
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -46,14 +47,14 @@ public final class SnapshotRateLimiter {
 
     /** Returns {@code rate} if it is a valid limit, and otherwise throws {@link IllegalArgumentException}. */
     public static long checkRate(long rate) {
-        if (rate != 0 && rate < RaftTransport.MIN_SNAPSHOT_RATE) {
-            throw new IllegalArgumentException("snapshot rate must be 0 (unlimited) or at least "
-                    + RaftTransport.MIN_SNAPSHOT_RATE + " bytes per second, but is " + rate);
+        if (rate != 0 && rate < MIN_RATE) {
+            throw new IllegalArgumentException("snapshot rate must be 0 (unlimited) or at least " + MIN_RATE
+                    + " bytes per second, but is " + rate);
         }
         return rate;
     }
 
-    /** Implements {@code RaftTransport.setSnapshotRate}. */
+    /** Implements {@code JettyRaftTransport.setSnapshotRate}. */
     public synchronized void setRate(long rate) {
         bytesPerSecond = checkRate(rate);
         usedUntilNanos = clock.nanoTime();

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.Envelope;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.internal.config.SnapshotFileCallback;
 import dev.rafthttp.internal.peer.common.LocalNode.Recipient;
@@ -81,10 +82,10 @@ public final class StagedSnapshot {
         return Objects.requireNonNull(channel);
     }
 
-    /** Creates the file, writes the data to it, and syncs it. */
-    public void write(InputStream data) throws IOException {
+    /** {@linkplain #create Creates} the file, writes the data to it, and syncs it. */
+    public void write(InputStream data, long expectedBytes) throws IOException {
         byte[] buffer = new byte[BUFFER_BYTES];
-        create(0);
+        create(expectedBytes);
         try (FileChannel out = channel()) {
             for (int count = data.read(buffer); count >= 0; count = data.read(buffer)) {
                 if (count > allowance) {
@@ -143,10 +144,8 @@ public final class StagedSnapshot {
                 channel = FileChannel.open(file);
                 return node.processFile(snapshot, source(this::discard), inline);
             }
-            return Objects.requireNonNull(
-                    Interrupts.callUserCode(
-                            () -> receiver.receive(snapshot, file, stored -> process(posts, recipient, stored))),
-                    "SnapshotReceiver.receive returned null");
+            return passToReceiver(
+                    snapshot, stored -> posts.requireNode(recipient, stored).processSnapshot(stored));
         } catch (IOException e) {
             return CompletableFuture.failedStage(SnapshotRejectedException.notSaved(e));
         } catch (RuntimeException | Error e) {
@@ -154,11 +153,20 @@ public final class StagedSnapshot {
         }
     }
 
-    /** Passes the message to Raft. The node may have detached while the receiver was storing the data. */
-    private static CompletionStage<Void> process(PostReceiver posts, Recipient recipient, Envelope snapshot) {
+    /**
+     * Passes the complete file to the receiver. Call {@link #discard} when the stage completes.
+     *
+     * @param raft gets the message from the receiver, possibly after its node has detached
+     */
+    public CompletionStage<Void> passToReceiver(Envelope snapshot, RaftCallback raft) throws IOException {
+        return Objects.requireNonNull(
+                Interrupts.callUserCode(() -> receiver.receive(snapshot, file, stored -> process(raft, stored))),
+                "SnapshotReceiver.receive returned null");
+    }
+
+    private static CompletionStage<Void> process(RaftCallback raft, Envelope snapshot) {
         try {
-            return Interrupts.callUserCode(
-                    () -> posts.requireNode(recipient, snapshot).processSnapshot(snapshot));
+            return Interrupts.callUserCode(() -> raft.process(snapshot));
         } catch (Exception | Error e) {
             return CompletableFuture.failedStage(e);
         }

@@ -124,7 +124,7 @@ public final class StagingDirectory {
     }
 
     /** Deletes expired partial files, and temporary files left by a crash. */
-    void deleteExpired(Instant now) throws IOException {
+    public void deleteExpired(Instant now) throws IOException {
         if (Files.notExists(root())) {
             return;
         }

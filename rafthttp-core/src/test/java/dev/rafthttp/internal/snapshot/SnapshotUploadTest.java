@@ -10,7 +10,6 @@ import com.google.protobuf.ByteString;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotProgress.State;
@@ -61,7 +60,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the upload sender against the real receiver in virtual time. */
 class SnapshotUploadTest {
     private static final int QUOTA = 16 << 20;
-    private static final int SLOW = RaftTransport.MIN_SNAPSHOT_RATE;
+    private static final int SLOW = SnapshotRateLimiter.MIN_RATE;
 
     @AutoClose
     private final UploadFixture receiver = new UploadFixture(QUOTA);

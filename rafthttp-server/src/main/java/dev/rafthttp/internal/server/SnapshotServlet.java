@@ -184,7 +184,7 @@ final class SnapshotServlet extends HttpServlet {
         StagedSnapshot staged = uploads.orElseThrow().stage();
         senderGone.thenRun(staged::abandon);
         try {
-            staged.write(body);
+            staged.write(body, 0);
             // Validate the sender again, because it may have been removed or updated while the data was being read.
             admission.checkSnapshot(post, snapshot.message(), request);
             peer.posts().countReceived(snapshot.message());

@@ -1,12 +1,16 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
+import dev.rafthttp.TransportStatus;
 import dev.rafthttp.internal.client.PeerControl;
 import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
+import java.time.Instant;
+import java.util.Optional;
 
 /**
  * The internal interface of a transport, for applications that are released together with the library (ADR 1).
@@ -29,6 +33,15 @@ public interface TransportInternals extends RaftTransport {
         /** Returns the message size limit that results from the current settings. */
         int messageLimit();
     }
+
+    /** See {@code JettyRaftTransport.removePeer}. */
+    void removePeer(MemberId id);
+
+    /** See {@code JettyRaftTransport.activeSince}. */
+    Optional<Instant> activeSince(MemberId id);
+
+    /** See {@code JettyRaftTransport.status}. */
+    TransportStatus status();
 
     /** Returns the operations on peers that the public API does not offer. */
     PeerControl peers();

@@ -75,9 +75,8 @@ class PrometheusIT {
 
     private void attachNode(ChildProcess sidecar, String id, URI api) throws InterruptedException {
         sidecar.awaitHealthy(api);
-        SidecarClient node = SidecarClient.builder(
-                        api, MemberId.parse(id), new ClusterId(1), envelope -> RaftCallback.ACCEPTED)
-                .build();
+        SidecarClient node = SidecarClient.builder(api, MemberId.parse(id), new ClusterId(1))
+                .build(envelope -> RaftCallback.ACCEPTED);
         nodes.add(node);
         node.start();
         assertThat(node.awaitConnected(TIMEOUT)).isTrue();

@@ -2,7 +2,6 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.http.CannotListenException;
@@ -17,6 +16,7 @@ import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -345,7 +345,7 @@ public final class MemberProxies implements AutoCloseable {
     /**
      * Returns the transport that sends snapshots over the uplinks, or empty if the relay is standalone or not running.
      */
-    public Optional<RaftTransport> uplinks() {
+    public Optional<JettyRaftTransport> uplinks() {
         return topology.local().map(proxies::get).map(MemberProxy::transport);
     }
 

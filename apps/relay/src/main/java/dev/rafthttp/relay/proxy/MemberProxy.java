@@ -5,7 +5,6 @@ import dev.rafthttp.Checksums;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
@@ -245,7 +244,7 @@ public final class MemberProxy implements AutoCloseable {
         return internals.peers().sendWithBackpressure(Envelope.of(message));
     }
 
-    RaftTransport transport() {
+    JettyRaftTransport transport() {
         return transport;
     }
 

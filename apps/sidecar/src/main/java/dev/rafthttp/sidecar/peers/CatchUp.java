@@ -3,7 +3,7 @@ package dev.rafthttp.sidecar.peers;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
-import dev.rafthttp.RaftTransport;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.net.URI;
@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * <p>{@link #received} and {@link #sent} are lock-free. The other methods require the lock of {@link Peers}.
  */
 final class CatchUp {
-    private final RaftTransport transport;
+    private final TransportInternals transport;
 
     /** The leaders that were ahead of the node since the last {@link #expire}, with their commit indexes. */
     private final Map<MemberId, Long> leaders = new ConcurrentHashMap<>();
@@ -37,7 +37,7 @@ final class CatchUp {
 
     private record Retained(List<URI> urls, Dialect dialect, long untilIndex) {}
 
-    CatchUp(RaftTransport transport) {
+    CatchUp(TransportInternals transport) {
         this.transport = transport;
     }
 

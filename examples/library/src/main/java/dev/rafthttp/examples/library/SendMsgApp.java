@@ -9,6 +9,9 @@ import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.transport.JettyRaftTransport;
+import java.net.URI;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -18,51 +21,64 @@ import java.util.concurrent.TimeUnit;
  * writes the messages that Raft would. In production, each member would run in its own process.
  */
 public final class SendMsgApp {
-    private static final ClusterId CLUSTER = new ClusterId(0xcafe);
+    static final ClusterId CLUSTER = new ClusterId(0xcafe);
+    static final MemberId LEADER = new MemberId(1);
+    static final MemberId FOLLOWER = new MemberId(2);
 
-    private SendMsgApp() {}
+    private final BlockingQueue<Message> leaderInbox = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Message> followerInbox = new LinkedBlockingQueue<>();
 
     public static void main(String[] args) throws InterruptedException {
-        BlockingQueue<Message> leaderInbox = new LinkedBlockingQueue<>();
-        BlockingQueue<Message> followerInbox = new LinkedBlockingQueue<>();
-        try (JettyRaftTransport leader = start(new MemberId(1), leaderInbox);
-                JettyRaftTransport follower = start(new MemberId(2), followerInbox)) {
-            leader.addPeer(new MemberId(2), follower.urls());
-            follower.addPeer(new MemberId(1), leader.urls());
-
-            Message append = Message.newBuilder()
-                    .setType(MessageType.MsgApp)
-                    .setFrom(1)
-                    .setTo(2)
-                    .setTerm(1)
-                    .addEntries(Entry.newBuilder().setTerm(1).setIndex(1).setData(ByteString.copyFromUtf8("hello")))
-                    .build();
-            Entry entry = sendUntilReceived(leader, append, followerInbox).getEntries(0);
-            String data = entry.getData().toStringUtf8();
-            System.out.println("member 2 received MsgApp with entry " + entry.getIndex() + ": " + data);
-
-            Message response = Message.newBuilder()
-                    .setType(MessageType.MsgAppResp)
-                    .setFrom(2)
-                    .setTo(1)
-                    .setTerm(1)
-                    .setIndex(entry.getIndex())
-                    .build();
-            long index = sendUntilReceived(follower, response, leaderInbox).getIndex();
-            System.out.println("member 1 received MsgAppResp for entry " + index);
+        SendMsgApp nodes = new SendMsgApp();
+        try (JettyRaftTransport leader = start(LEADER, nodes.callback(LEADER));
+                JettyRaftTransport follower = start(FOLLOWER, nodes.callback(FOLLOWER))) {
+            nodes.exchange(leader, follower, Map.of(LEADER, leader.urls(), FOLLOWER, follower.urls()));
         }
     }
 
-    /** Starts a member on a free port. Its callback must not block, so it only queues each message. */
-    private static JettyRaftTransport start(MemberId id, BlockingQueue<Message> inbox) {
-        JettyRaftTransport transport = JettyRaftTransport.builder(id, CLUSTER)
-                .listen("127.0.0.1", 0)
-                .build(envelope -> {
-                    inbox.add(envelope.message());
-                    return RaftCallback.ACCEPTED;
-                });
+    /** Embeds the library, on a free port. */
+    private static JettyRaftTransport start(MemberId id, RaftCallback callback) {
+        JettyRaftTransport transport =
+                JettyRaftTransport.builder(id, CLUSTER).listen("127.0.0.1", 0).build(callback);
         transport.start();
         return transport;
+    }
+
+    /** Returns a member's callback. It must not block, so it only queues each message. */
+    RaftCallback callback(MemberId id) {
+        BlockingQueue<Message> inbox = id.equals(LEADER) ? leaderInbox : followerInbox;
+        return envelope -> {
+            inbox.add(envelope.message());
+            return RaftCallback.ACCEPTED;
+        };
+    }
+
+    /** Uses only {@link RaftTransport}, so it also runs behind sidecars. */
+    void exchange(RaftTransport leader, RaftTransport follower, Map<MemberId, List<URI>> members)
+            throws InterruptedException {
+        leader.setPeers(members);
+        follower.setPeers(members);
+
+        Message append = Message.newBuilder()
+                .setType(MessageType.MsgApp)
+                .setFrom(1)
+                .setTo(2)
+                .setTerm(1)
+                .addEntries(Entry.newBuilder().setTerm(1).setIndex(1).setData(ByteString.copyFromUtf8("hello")))
+                .build();
+        Entry entry = sendUntilReceived(leader, append, followerInbox).getEntries(0);
+        String data = entry.getData().toStringUtf8();
+        System.out.println("member 2 received MsgApp with entry " + entry.getIndex() + ": " + data);
+
+        Message response = Message.newBuilder()
+                .setType(MessageType.MsgAppResp)
+                .setFrom(2)
+                .setTo(1)
+                .setTerm(1)
+                .setIndex(entry.getIndex())
+                .build();
+        long index = sendUntilReceived(follower, response, leaderInbox).getIndex();
+        System.out.println("member 1 received MsgAppResp for entry " + index);
     }
 
     /** Repeats a message as Raft would, because the transport never resends one that was lost. */

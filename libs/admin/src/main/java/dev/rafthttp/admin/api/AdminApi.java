@@ -1,6 +1,5 @@
 package dev.rafthttp.admin.api;
 
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.TlsStatus;
 import dev.rafthttp.admin.config.ApiSettings;
@@ -17,6 +16,7 @@ import dev.rafthttp.admin.http.SnapshotRateApi;
 import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.tap.Tap;
+import dev.rafthttp.transport.JettyRaftTransport;
 import io.prometheus.metrics.model.registry.Collector;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -68,7 +68,7 @@ public final class AdminApi implements AutoCloseable {
         Optional<String> notReady();
 
         /** Returns the transport whose snapshot rate limit can be changed through the API, if any. */
-        Optional<RaftTransport> snapshotSender();
+        Optional<JettyRaftTransport> snapshotSender();
     }
 
     /**
@@ -170,7 +170,7 @@ public final class AdminApi implements AutoCloseable {
                 case Health.PATH -> health.handle(request, response, callback);
                 case "/readyz" -> health.handleReady(request, response, callback, subject.notReady());
                 case SnapshotRateApi.PATH -> {
-                    Optional<RaftTransport> sender = subject.snapshotSender();
+                    Optional<JettyRaftTransport> sender = subject.snapshotSender();
                     sender.ifPresent(transport -> SnapshotRateApi.handle(transport, request, response, callback));
                     return sender.isPresent();
                 }

@@ -3,7 +3,7 @@ package dev.rafthttp.admin.http;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
-import dev.rafthttp.RaftTransport;
+import dev.rafthttp.transport.JettyRaftTransport;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Request;
@@ -24,14 +24,14 @@ public final class SnapshotRateApi {
      */
     private static final long MAX_RATE = 1_000_000_000_000_000L;
 
-    private static final String FORM = "{\"bytesPerSecond\": N}, where N is between " + RaftTransport.MIN_SNAPSHOT_RATE
-            + " and " + MAX_RATE + ", or 0 for no limit";
+    private static final String FORM = "{\"bytesPerSecond\": N}, where N is between "
+            + JettyRaftTransport.MIN_SNAPSHOT_RATE + " and " + MAX_RATE + ", or 0 for no limit";
 
     private record Rate(long bytesPerSecond) {}
 
     private SnapshotRateApi() {}
 
-    public static void handle(RaftTransport transport, Request request, Response response, Callback callback) {
+    public static void handle(JettyRaftTransport transport, Request request, Response response, Callback callback) {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD", "PUT")) {
             return;
         }
@@ -49,7 +49,7 @@ public final class SnapshotRateApi {
 
     private static long parse(JsonObject body) {
         long rate = body.size() == 1 ? integerValue(body.get("bytesPerSecond")) : -1;
-        if (rate != 0 && (rate < RaftTransport.MIN_SNAPSHOT_RATE || rate > MAX_RATE)) {
+        if (rate != 0 && (rate < JettyRaftTransport.MIN_SNAPSHOT_RATE || rate > MAX_RATE)) {
             throw new IllegalArgumentException("invalid snapshot rate " + body + ": expected " + FORM);
         }
         return rate;

@@ -92,11 +92,6 @@ final class GrpcPeers implements PeerLink {
     }
 
     @Override
-    public boolean isReachable(MemberId peer) {
-        return true;
-    }
-
-    @Override
     public void close() {
         channels.forEach(ManagedChannel::shutdownNow);
         server.shutdownNow();

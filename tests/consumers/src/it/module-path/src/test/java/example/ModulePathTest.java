@@ -21,10 +21,9 @@ class ModulePathTest {
     @Test
     void shouldLoadSidecarClientWithSessionProtocol() {
         try (SidecarClient client = SidecarClient.builder(
-                        URI.create("http://127.0.0.1:1"), new MemberId(1), new ClusterId(1),
-                        envelope -> RaftCallback.ACCEPTED)
-                .build()) {
-            assertFalse(client.setPeers(List.of(), List.of(new MemberId(2))).isDone());
+                        URI.create("http://127.0.0.1:1"), new MemberId(1), new ClusterId(1))
+                .build(envelope -> RaftCallback.ACCEPTED)) {
+            assertFalse(client.setMembers(List.of(), List.of(new MemberId(2))).isDone());
         }
     }
 

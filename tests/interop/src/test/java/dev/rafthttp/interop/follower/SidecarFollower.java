@@ -29,9 +29,9 @@ public final class SidecarFollower extends FollowerMember {
     public SidecarFollower(String name, Founders founders, URI sidecar, Path snapshotData) {
         super(founders.id(name));
         this.snapshotData = snapshotData;
-        client = SidecarClient.builder(sidecar, id(), founders.cluster(), this)
+        client = SidecarClient.builder(sidecar, id(), founders.cluster())
                 .snapshotHandler(this::save)
-                .build();
+                .build(this);
     }
 
     @Override

@@ -13,7 +13,6 @@ import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.sidecarclient.ClusterMember;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
@@ -70,8 +69,8 @@ class JavaClientIT {
 
         try (ChildProcess sidecarA = sidecar(A, nodeA);
                 ChildProcess sidecarB = sidecar(B, nodeB);
-                SidecarClient a = started(client(nodeA, A, raftA));
-                SidecarClient b = started(client(nodeB, B, raftB))) {
+                SidecarClient a = started(client(nodeA, A), raftA);
+                SidecarClient b = started(client(nodeB, B), raftB)) {
             awaitDelivery(a);
             assertThat(b.isConnected()).isTrue();
 
@@ -126,15 +125,15 @@ class JavaClientIT {
                         "--node-cert-file=" + certificate,
                         "--node-key-file=" + key,
                         "--node-token-file=" + token);
-                SidecarClient valid = started(
-                        client(node, A, raftA).trustedCaFile(certificate).tokenFile(token))) {
+                SidecarClient valid =
+                        started(client(node, A).trustedCaFile(certificate).tokenFile(token), raftA)) {
             assertThat(valid.awaitConnected(TIMEOUT)).as(sidecar::output).isTrue();
             assertThat(valid.forgetPeer(B)).succeedsWithin(TIMEOUT);
 
-            assertRejected(client(node, A, raftA).trustedCaFile(certificate).token(() -> "wrong"), "401");
-            assertRejected(client(node, A, raftA).tokenFile(token), "PKIX");
+            assertRejected(client(node, A).trustedCaFile(certificate).token(() -> "wrong"), "401");
+            assertRejected(client(node, A).tokenFile(token), "PKIX");
             assertRejected(
-                    client(URI.create("https://localhost:" + port), A, raftA)
+                    client(URI.create("https://localhost:" + port), A)
                             .trustedCaFile(certificate)
                             .tokenFile(token),
                     "No name matching localhost");
@@ -154,8 +153,8 @@ class JavaClientIT {
         CompletableFuture<Void> change;
         try (ChildProcess sidecar = sidecar(A, node);
                 ChildProcess sidecarB = sidecar(B, nodeB);
-                SidecarClient a = started(client(node, A, raftA));
-                SidecarClient b = started(client(nodeB, B, raftB))) {
+                SidecarClient a = started(client(node, A), raftA);
+                SidecarClient b = started(client(nodeB, B), raftB)) {
             assertThat(b.awaitConnected(TIMEOUT)).as(sidecarB::output).isTrue();
             awaitDelivery(a); // No data is read for a peer that is down.
             CompletableFuture<Void> sent = a.sendSnapshot(Envelope.of(snapshot), endless, -1);
@@ -174,7 +173,7 @@ class JavaClientIT {
 
     private void assertRejected(SidecarClient.Builder builder, String cause) {
         try (LogLines log = LogLines.of(SidecarClient.class);
-                SidecarClient client = started(builder)) {
+                SidecarClient client = started(builder, raftA)) {
             await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(log.warnings()).anyMatch(line -> line.contains(cause)));
             assertThat(client.isConnected()).isFalse();
@@ -202,13 +201,13 @@ class JavaClientIT {
                 .start(directory.resolve(member + ".log"));
     }
 
-    private static SidecarClient.Builder client(URI node, MemberId member, RecordingCallback raft) {
-        return SidecarClient.builder(node, member, new ClusterId(1), raft);
+    private static SidecarClient.Builder client(URI node, MemberId member) {
+        return SidecarClient.builder(node, member, new ClusterId(1));
     }
 
-    private SidecarClient started(SidecarClient.Builder builder) {
-        SidecarClient client = builder.build();
-        peers.forEach((id, urls) -> client.addPeer(ClusterMember.voter(id, urls)));
+    private SidecarClient started(SidecarClient.Builder builder, RecordingCallback raft) {
+        SidecarClient client = builder.build(raft);
+        client.setPeers(peers);
         client.start();
         return client;
     }

@@ -195,8 +195,7 @@ class MicroRaftSidecarIT extends SidecarFixture {
         Transport transport = new MicroRaftTransport(
                 new MicroRaftCallback(
                         endpoint(1).id(), new RaftpbMapping("group", models, OperationCodec.strings()), removed -> {}),
-                message -> checker.saw(message, 0),
-                peer -> true);
+                message -> checker.saw(message, 0));
         RaftMessage vote = models.createVoteResponseBuilder()
                 .setGroupId("group")
                 .setSender(endpoint(1))

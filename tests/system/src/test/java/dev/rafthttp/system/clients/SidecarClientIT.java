@@ -25,11 +25,10 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the Java client against two in-process sidecars. Only node a has a snapshot handler. */
+/** Tests what only the Java client offers, against two in-process sidecars. Only node a has a snapshot handler. */
 class SidecarClientIT extends SidecarFixture {
     private static final Message WHOLE = Sidecars.snapshot(3 << 20);
     private static final ByteString DATA = WHOLE.getSnapshot().getData();
@@ -47,25 +46,16 @@ class SidecarClientIT extends SidecarFixture {
     void start() {
         start(optionsOfA());
         start(optionsOfB());
-        a = started(SidecarClient.builder(nodeA, A, Sidecars.CLUSTER, raftA).snapshotHandler((snapshot, data, size) -> {
-            stored.add(ByteString.readFrom(data));
-            return snapshot;
-        }));
-        b = started(SidecarClient.builder(nodeB, B, Sidecars.CLUSTER, raftB));
+        a = started(
+                SidecarClient.builder(nodeA, A, Sidecars.CLUSTER).snapshotHandler((snapshot, data, size) -> {
+                    stored.add(ByteString.readFrom(data));
+                    return snapshot;
+                }),
+                raftA);
+        b = started(SidecarClient.builder(nodeB, B, Sidecars.CLUSTER), raftB);
         await().until(() -> a.isConnected() && b.isConnected());
         awaitStreams(nodeA);
         awaitStreams(nodeB);
-    }
-
-    @Test
-    void shouldDeliverMessagesInOrderBetweenClients() {
-        List<Message> messages =
-                LongStream.rangeClosed(1, 1000).mapToObj(Sidecars::message).toList();
-
-        messages.forEach(a::send);
-
-        await().until(() -> raftB.processed().size() == messages.size());
-        assertThat(raftB.processed()).isEqualTo(messages);
     }
 
     @Test
@@ -90,24 +80,16 @@ class SidecarClientIT extends SidecarFixture {
 
     @Test
     void shouldRejectSeparateDataWhenMessageHasDataAndThereIsNoHandler() {
-        assertThatThrownBy(sendWithData(Sidecars.snapshot(1))::join).hasMessageContaining("set a SnapshotHandler");
+        assertThatThrownBy(sendWithData(Sidecars.snapshot(1))::join).hasMessageContaining("SnapshotHandler");
 
         assertThat(raftB.processed()).isEmpty();
-    }
-
-    @Test
-    void shouldFailSnapshotWhenPeerIsUnknown() {
-        assertThatThrownBy(sendWithData(WITHOUT_DATA.toBuilder().setTo(0xc).build())::join)
-                .hasMessageContaining("unknown peer c");
-
-        assertThat(raftA.snapshots()).containsExactly(new SnapshotReport(new MemberId(0xc), SnapshotStatus.FAILURE));
     }
 
     @Test
     void shouldSetValidPeersAndRejectInvalidUrl() throws Exception {
         MemberId c = MemberId.parse("c");
 
-        a.setPeers(
+        a.setMembers(
                         List.of(
                                 ClusterMember.voter(A, List.of(peerA)),
                                 ClusterMember.voter(c, List.of(Sidecars.freeUrl()))),
@@ -120,7 +102,7 @@ class SidecarClientIT extends SidecarFixture {
                 .filteredOn(peer -> !peer.has("remote"))
                 .map(peer -> peer.get("id").getAsString())
                 .containsExactly("c");
-        assertThatThrownBy(a.addPeer(ClusterMember.voter(c, List.of(URI.create("ftp://c"))))::join)
+        assertThatThrownBy(a.setMember(ClusterMember.voter(c, List.of(URI.create("ftp://c"))))::join)
                 .hasCauseInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("ftp://c");
         assertThat(a.isConnected()).isTrue();
@@ -130,8 +112,8 @@ class SidecarClientIT extends SidecarFixture {
         return a.sendSnapshot(Envelope.of(snapshot), SnapshotSource.of(DATA));
     }
 
-    private SidecarClient started(SidecarClient.Builder builder) {
-        SidecarClient client = builder.build();
+    private SidecarClient started(SidecarClient.Builder builder, RecordingCallback raft) {
+        SidecarClient client = builder.build(raft);
         running.add(0, client);
         client.start();
         return client;

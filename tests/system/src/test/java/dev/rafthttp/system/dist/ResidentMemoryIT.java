@@ -153,8 +153,8 @@ class ResidentMemoryIT {
             received.incrementAndGet();
             return RaftCallback.ACCEPTED;
         };
-        return SidecarClient.builder(urls.get(3 + id), new MemberId(id), new ClusterId(1), counting)
-                .build();
+        return SidecarClient.builder(urls.get(3 + id), new MemberId(id), new ClusterId(1))
+                .build(counting);
     }
 
     private static Message append(long index) {

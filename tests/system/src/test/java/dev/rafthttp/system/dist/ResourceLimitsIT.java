@@ -175,8 +175,8 @@ class ResourceLimitsIT {
             receivedBytes.addAndGet(DATA.size());
             return resumed;
         };
-        return SidecarClient.builder(apis.get(id - 1), new MemberId(id), new ClusterId(1), stalling)
-                .build();
+        return SidecarClient.builder(apis.get(id - 1), new MemberId(id), new ClusterId(1))
+                .build(stalling);
     }
 
     private static Message append(long from, long to) {

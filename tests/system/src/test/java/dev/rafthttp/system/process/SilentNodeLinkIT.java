@@ -33,8 +33,8 @@ class SilentNodeLinkIT extends SidecarFixture {
         ChildProcess sidecar = startSidecarBehindLink();
         TestNode b = startWithNode(optionsOfB());
         RecordingCallback raft = new RecordingCallback();
-        SidecarClient a = SidecarClient.builder(link.url(), Sidecars.A, Sidecars.CLUSTER, raft)
-                .build();
+        SidecarClient a =
+                SidecarClient.builder(link.url(), Sidecars.A, Sidecars.CLUSTER).build(raft);
         running.add(0, a);
         a.start();
         assertThat(a.awaitConnected(AWAIT_TIMEOUT)).isTrue();
@@ -47,7 +47,7 @@ class SilentNodeLinkIT extends SidecarFixture {
 
         link.silent(true);
         a.send(Sidecars.message(1));
-        CompletableFuture<Void> change = a.removePeer(MemberId.parse("c"));
+        CompletableFuture<Void> change = a.markRemoved(MemberId.parse("c"));
         NodeSocket incoming = b.sendSnapshot(Envelope.of(toA(Sidecars.snapshot(100))));
 
         await().atMost(AWAIT_TIMEOUT).until(outgoing::isCompletedExceptionally);

@@ -1,0 +1,161 @@
+package dev.rafthttp.sidecarclient;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.callback.ExecutorCallback;
+import dev.rafthttp.internal.config.Capacities;
+import dev.rafthttp.internal.queue.DirectDispatcher;
+import dev.rafthttp.internal.queue.Dispatcher;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.FatalErrors;
+import dev.rafthttp.internal.util.Interrupts;
+import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.util.SelectorThread;
+import dev.rafthttp.internal.util.Stages;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Delivers what one session has received to Raft, through the library's {@link Dispatcher} for each sender.
+ * Thread-safe.
+ *
+ * <p>The queues end with the session. Its liveness is checked right before each call, on the thread that makes it,
+ * because a proposal that has waited through a suspension of the process could overwrite newer writes.
+ */
+final class SessionInbox implements Dispatcher.Handler {
+    private static final int QUEUE_MESSAGES = Capacities.DEFAULT.queueMessages();
+
+    private final ClientSession.Context context;
+    private final BooleanSupplier isLive;
+    private final @Nullable ExecutorCallback onExecutor;
+
+    /** The node's callback, behind the executor if there is one. */
+    private final RaftCallback node;
+
+    /** Entries are added with this object's lock held. */
+    private final Map<MemberId, Dispatcher> dispatchers = new ConcurrentHashMap<>();
+
+    @GuardedBy("this") private boolean isClosed;
+
+    /** Accessed only by the reading thread. */
+    private @Nullable CompletionStage<Void> mayRead;
+
+    SessionInbox(ClientSession.Context context, BooleanSupplier isLive) {
+        this.context = context;
+        this.isLive = isLive;
+        onExecutor = context.callbacks().onExecutor().orElse(null);
+        node = onExecutor == null ? context.callbacks().first() : onExecutor.target();
+    }
+
+    /** Delivers or queues a message, and returns a stage that completes when the session may be read again. */
+    CompletionStage<Void> dispatch(Envelope envelope) {
+        Dispatcher dispatcher = dispatchers.get(envelope.peer());
+        Dispatcher target = dispatcher == null ? open(envelope.peer()) : dispatcher;
+        if (target == null) {
+            return RaftCallback.ACCEPTED;
+        }
+        // Like a selector, this thread submits the executor's task itself.
+        SelectorThread.runTurn(() -> mayRead = target.dispatch(envelope));
+        return Objects.requireNonNullElse(mayRead, RaftCallback.ACCEPTED);
+    }
+
+    private synchronized @Nullable Dispatcher open(MemberId sender) {
+        if (isClosed) {
+            return null;
+        }
+        Dispatcher opened = onExecutor == null
+                ? new DirectDispatcher(context.memory(), QUEUE_MESSAGES, System::nanoTime, context.threads(), this)
+                : onExecutor.newDispatcher(context.memory(), QUEUE_MESSAGES, this);
+        context.memory().peerAdded();
+        dispatchers.put(sender, opened);
+        return opened;
+    }
+
+    @Override
+    public CompletionStage<Void> process(Envelope envelope) {
+        if (!isLive.getAsBoolean()) {
+            return RaftCallback.ACCEPTED;
+        }
+        try {
+            CompletionStage<Void> accepted = requireStage(node.process(envelope));
+            if (Stages.isDone(accepted)) {
+                return RaftCallback.ACCEPTED;
+            }
+            // Keep no reference to the message, which a stalled group would retain.
+            String description = describe(envelope);
+            return accepted.exceptionallyCompose(failure -> failed(description, Failures.cause(failure)));
+        } catch (Exception | Error e) {
+            return failed(describe(envelope), e);
+        } finally {
+            // An interrupt on the node's executor belongs to the node.
+            if (onExecutor == null) {
+                Interrupts.clear();
+            }
+        }
+    }
+
+    private CompletionStage<Void> failed(String message, Throwable failure) {
+        FatalErrors.report(failure);
+        if (isLive.getAsBoolean()) {
+            context.deliveryLog().warn("Raft rejected {}", message, failure);
+        }
+        return RaftCallback.ACCEPTED;
+    }
+
+    @Override
+    public void dropped(Envelope envelope, DropReason reason) {
+        if (reason == DropReason.BACKLOG_FULL) {
+            context.deliveryLog().warn("dropped {}: Raft has not accepted the earlier ones", describe(envelope));
+        }
+    }
+
+    private static String describe(Envelope envelope) {
+        return envelope.message().getType() + LogText.ofGroup(envelope.group()) + " from member " + envelope.peer();
+    }
+
+    /** @param isInline whether the message was sent with its data, and not with {@code sendSnapshot} */
+    CompletionStage<Void> deliverSnapshot(Envelope snapshot, boolean isInline) throws Exception {
+        Callable<CompletionStage<Void>> call = () -> {
+            if (!isLive.getAsBoolean()) {
+                throw new IOException("the session with the sidecar ended");
+            }
+            return requireStage(isInline ? node.process(snapshot) : node.processSnapshot(snapshot));
+        };
+        return onExecutor == null ? call.call() : onExecutor.call(snapshot, call);
+    }
+
+    private static CompletionStage<Void> requireStage(CompletionStage<Void> result) {
+        return Objects.requireNonNull(result, "RaftCallback.process returned null");
+    }
+
+    Set<MemberId> senders() {
+        return dispatchers.keySet();
+    }
+
+    /** Drops the queued messages of a sender. */
+    void discard(MemberId sender) {
+        Dispatcher dispatcher = dispatchers.remove(sender);
+        if (dispatcher != null) {
+            context.memory().peerRemoved();
+            dispatcher.close();
+        }
+    }
+
+    /** Drops all queued and later messages. Idempotent. */
+    void close() {
+        synchronized (this) {
+            isClosed = true;
+        }
+        senders().forEach(this::discard);
+    }
+}
