@@ -56,7 +56,7 @@ public enum DropReason {
 
     /**
      * The message arrived while the transport was not accepting messages, for example because the Raft node was
-     * detaching from its sidecar, or the callback executor rejected a task.
+     * detaching from its sidecar.
      */
     NO_NODE("no_node"),
 

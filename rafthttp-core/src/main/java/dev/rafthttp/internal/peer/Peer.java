@@ -136,7 +136,10 @@ public final class Peer {
                 restarts);
         this.posts = new PostReceiver(environment, events, streams.inbox());
         var duplicates = new DuplicateMemberDetector(streams::hasStreamDialedByPeer, streams::isPeerPushing);
-        this.identity = new PeerIdentity(pipeline, bulk, restarts, duplicates);
+        this.identity = new PeerIdentity(pipeline, bulk, restarts, duplicates, process -> {
+            msgApp.detachFrom(process);
+            message.detachFrom(process);
+        });
         this.dialTarget =
                 new DialTarget(id, dialect, this.urls, events, mailbox, msgApp, message, restarts, duplicates);
         this.watchdog = new Watchdog(environment, this, mailbox);

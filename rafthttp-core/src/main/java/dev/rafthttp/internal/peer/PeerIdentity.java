@@ -10,6 +10,8 @@ import dev.rafthttp.internal.util.Mailbox;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,13 +23,26 @@ public final class PeerIdentity {
     private final Mailbox bulk;
     private final RestartDetector restarts;
     private final DuplicateMemberDetector duplicates;
+    private final Consumer<Incarnation> onReplaced;
     private final Set<Runnable> certificateChecks = ConcurrentHashMap.newKeySet();
 
     /** Written in the pipeline's mailbox, so that no post that was queued for one incarnation is addressed to the next. */
     private volatile @Nullable Incarnation incarnation;
 
-    /** @param bulk the pipeline's mailbox */
-    PeerIdentity(Pipeline pipeline, Mailbox bulk, RestartDetector restarts, DuplicateMemberDetector duplicates) {
+    /** The incarnation whose stream was accepted last. */
+    private final AtomicReference<@Nullable Incarnation> dialer = new AtomicReference<>();
+
+    /**
+     * @param bulk the pipeline's mailbox
+     * @param onReplaced receives a process of the peer when another one has taken over one of its streams
+     */
+    PeerIdentity(
+            Pipeline pipeline,
+            Mailbox bulk,
+            RestartDetector restarts,
+            DuplicateMemberDetector duplicates,
+            Consumer<Incarnation> onReplaced) {
+        this.onReplaced = onReplaced;
         this.pipeline = pipeline;
         this.bulk = bulk;
         this.restarts = restarts;
@@ -56,13 +71,13 @@ public final class PeerIdentity {
 
     /** Records the incarnation that sent an authenticated request, or null if it states none, as with etcd. */
     public void requested(@Nullable Incarnation sender) {
+        restarts.requested(sender);
         // Without a stream to the peer, only the rejection of the next post would reveal its new node. A request from
         // another process proves nothing, because it may be late.
         Incarnation known = incarnation();
         if (known != null && known.precedes(sender)) {
             incarnationAnnounced(sender);
         }
-        restarts.requested(sender);
     }
 
     /** Records the incarnation that responded to a probe, or null if the response stated none. */
@@ -72,7 +87,15 @@ public final class PeerIdentity {
 
     /** Assigns a lane to the requesting process, or returns another process that has priority. */
     public Optional<StreamOrigin> claimStream(StreamType type, StreamOrigin origin) {
-        return duplicates.claimStream(type, origin);
+        Optional<StreamOrigin> winner = duplicates.claimStream(type, origin);
+        Incarnation next = origin.incarnation();
+        if (winner.isEmpty() && next != null) {
+            Incarnation previous = dialer.getAndSet(next);
+            if (previous != null && !previous.isSameProcessAs(next)) {
+                onReplaced.accept(previous);
+            }
+        }
+        return winner;
     }
 
     /** Returns the process that has priority over the sender of a post, or empty if the post is allowed. */

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** A message in a {@link FairQueue}. Its size is computed once, on the thread that sends or receives the message. */
-public class QueuedMessage {
+public final class QueuedMessage {
     /** Heap overhead of this object, its envelope and its share of the flow. */
     private static final int OVERHEAD_BYTES = 128;
 

@@ -11,6 +11,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.common.Incarnation;
+import dev.rafthttp.internal.peer.receive.StreamOrigin;
 import dev.rafthttp.internal.peer.send.OutboundStream;
 import java.io.IOException;
 import java.util.Map;
@@ -87,6 +88,21 @@ class RestartedPeerTest {
         harness.peer.streams().attach(StreamType.MESSAGE, sink("b"), false);
 
         assertThat(harness.peer.identity().incarnation()).hasToString("b");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a, a, true", "a, a.1, true", "a, b, false", "b, b, true"})
+    void shouldCloseStreamToProcessWhenItsSuccessorDials(String reader, String dialer, boolean staysAttached) {
+        PeerHarness harness = new PeerHarness();
+        harness.peer.identity().claimStream(StreamType.MESSAGE, new StreamOrigin("host", 1, "", incarnation("a")));
+        harness.peer.streams().attach(StreamType.MESSAGE, sink(reader), true);
+
+        harness.peer.identity().claimStream(StreamType.MESSAGE, new StreamOrigin("host", 2, "", incarnation(dialer)));
+        harness.send(proposal(1));
+        harness.settle();
+
+        assertThat(harness.status(Lane.MESSAGE).attached()).isEqualTo(staysAttached);
+        assertThat(harness.status(Lane.MESSAGE).queuedMessages()).isEqualTo(staysAttached ? 0 : 1);
     }
 
     @Test

@@ -69,6 +69,8 @@ final class Senders {
         if (dialect == Dialect.PUSH && peer.dialect() == Dialect.PUSH) {
             registry.recordAdvertisedUrls(peer, advertisedUrls(id, request));
         }
+        // This may start a dial, which must know the advertised URLs.
+        peer.identity().requested(Incarnation.of(request::getHeader));
         return peer;
     }
 
@@ -148,6 +150,7 @@ final class Senders {
         checkNotRemoved(id);
         registerRemote(id, Optional.empty(), request);
         Peer peer = knownSender(id, request);
+        peer.identity().requested(Incarnation.of(request::getHeader));
         StreamOrigin origin = origin(request);
         rejectIfDuplicate(peer, origin, peer.identity().checkPost(origin));
         return peer;
@@ -157,7 +160,6 @@ final class Senders {
         Peer peer = registry.find(id)
                 .orElseThrow(() -> new RejectedException(RejectionReason.SENDER_NOT_FOUND, "unknown peer " + id));
         certificates.checkMember(id, peer.urls().urls(), request);
-        peer.identity().requested(Incarnation.of(request::getHeader));
         return peer;
     }
 

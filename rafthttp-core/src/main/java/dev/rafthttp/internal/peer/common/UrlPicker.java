@@ -108,12 +108,20 @@ public final class UrlPicker {
 
     /** Records that a dial either reached no server or reached the wrong member. */
     public synchronized void missed(URI url) {
-        boolean hasMoved = !isConfigurationProven
-                && !advertised.isEmpty()
-                && advertised.stream().noneMatch(urls::contains);
-        if (hasMoved && urls.contains(url) && fallback == null && ++failures >= FALLBACK_FAILURES) {
+        if (mayHaveMoved() && urls.contains(url) && fallback == null && ++failures >= FALLBACK_FAILURES) {
             fallback = advertised.get(++fallbacks % advertised.size());
         }
+    }
+
+    /** Returns whether failed dials would lead to another URL. */
+    public synchronized boolean hasAlternative() {
+        return urls.size() > 1 || mayHaveMoved();
+    }
+
+    @GuardedBy("this") private boolean mayHaveMoved() {
+        return !isConfigurationProven
+                && !advertised.isEmpty()
+                && advertised.stream().noneMatch(urls::contains);
     }
 
     @GuardedBy("this") private void endFallback() {

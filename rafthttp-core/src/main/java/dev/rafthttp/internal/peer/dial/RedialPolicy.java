@@ -37,7 +37,9 @@ final class RedialPolicy {
         /** The rejection is likely to persist, like a cluster ID mismatch. */
         REJECTED,
         MESSAGES_DROPPED,
-        PEER_RETURNED;
+        PEER_RETURNED,
+        /** The peer is back but has not responded at this URL, and it has another. */
+        PEER_RETURNED_ELSEWHERE;
 
         @Override
         public String toString() {
@@ -128,7 +130,8 @@ final class RedialPolicy {
                 dueAt(now + delay + Backoff.jitter(delay, random));
             }
             case MESSAGES_DROPPED -> lastDropNanos = now;
-            case PEER_RETURNED -> {
+            case PEER_RETURNED, PEER_RETURNED_ELSEWHERE -> {
+                timeoutMultiplier = reason == Reason.PEER_RETURNED ? timeoutMultiplier : 1;
                 backoff.reset();
                 dueAt(now);
             }

@@ -159,7 +159,10 @@ final class StreamDialer {
                 && (!hasExtendedWait || sign == Sign.RESTARTED)) {
             hasExtendedWait = true;
             dial.predatesReturn = true;
-            dial.restartTimeoutIfConnecting();
+            // Waiting longer for this URL would delay the one at which the peer may have returned.
+            if (!peer.urls().hasAlternative()) {
+                dial.restartTimeoutIfConnecting();
+            }
         }
         if (isWaiting) {
             // A dial may have failed since the sign.
@@ -395,7 +398,12 @@ final class StreamDialer {
             return;
         }
         if (last != State.ABORTED && dial.predatesReturn && !cause.isPermanent()) {
-            redial(Reason.PEER_RETURNED, duration);
+            boolean triesOtherUrl = peer.urls().hasAlternative() && !(cause.getCause() instanceof RejectionResponse);
+            if (triesOtherUrl) {
+                peer.urls().missed(dial.spec.url());
+                peer.urls().dialFailed(dial.spec.url());
+            }
+            redial(triesOtherUrl ? Reason.PEER_RETURNED_ELSEWHERE : Reason.PEER_RETURNED, duration);
             return;
         }
         boolean isFromMember = cause instanceof IncompatibleVersionException;

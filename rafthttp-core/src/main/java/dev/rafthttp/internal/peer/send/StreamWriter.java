@@ -282,6 +282,18 @@ public final class StreamWriter {
         mailbox.execute(() -> onStreamEnded(cause));
     }
 
+    /**
+     * Closes the stream that this member has dialed, if the given process reads it. A process that vanished with its
+     * machine has sent no FIN, and the responses to its successor would be lost in that stream until it times out.
+     */
+    public void detachFrom(Incarnation replaced) {
+        mailbox.execute(() -> {
+            if (dialect == Dialect.PUSH && current != null && replaced.isSameProcessAs(current.reader())) {
+                onStreamEnded(new PeerUnreachableException("the peer has restarted"));
+            }
+        });
+    }
+
     private void onStreamEnded(Throwable cause) {
         mailbox.assertCurrent();
         if (current != null) {

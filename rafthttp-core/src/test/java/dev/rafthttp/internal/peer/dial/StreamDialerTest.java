@@ -274,6 +274,22 @@ class StreamDialerTest {
     }
 
     @Test
+    void shouldKeepMessagesAndTryNextUrlInTimeWhenPeerReturnsDuringDialToSilentUrl() {
+        URI other = URI.create("http://other:2380");
+        harness.peer.urls().update(List.of(last().url, other));
+        followPeer();
+        last().isConnecting = true;
+        harness.pass(900);
+
+        request("a");
+        harness.send(heartbeat(1));
+        harness.pass(200);
+
+        assertThat(last().url).isEqualTo(other);
+        assertThat(harness.status(Lane.MESSAGE).queuedMessages()).isOne();
+    }
+
+    @Test
     void shouldKeepMessagesWaitingWhenEarlierDialFailsAfterPeerHasReturned() {
         followPeer();
         request("a");
