@@ -13,10 +13,10 @@ import java.util.concurrent.CompletionStage;
  * <ul>
  *   <li>Each task makes calls for about a millisecond, and delivers whatever has accumulated. Reports, votes,
  *       heartbeats and responses overtake entries.
- *   <li>Messages wait in a queue for each peer and priority, which holds up to 4,096 messages or 4 MiB and then pauses
- *       their source. Proposals and the messages of groups wait in bounded backlogs, which drop instead. A queued
- *       message counts as delivered, and an exception from it is logged. A post or snapshot is accepted only when its
- *       stage completes.
+ *   <li>Messages wait in a queue for each peer and priority, which pauses their source when it is full: at 4,096
+ *       messages or 4 MiB in the library, and at 32 MiB behind a sidecar. Proposals and the messages of groups wait in
+ *       bounded backlogs, which drop instead. A queued message counts as delivered, and an exception from it is
+ *       logged. A post or snapshot is accepted only when its stage completes.
  *   <li>A method must not wait for other members, for example until there is a leader, because their messages could
  *       not arrive. It can return a stage instead.
  *   <li>If the executor rejects a task, or runs it on the calling thread, the task is submitted again within 16 ms. It

@@ -71,6 +71,7 @@ final class ClientSession {
     private final Set<CompletableFuture<?>> operations = ConcurrentHashMap.newKeySet();
     private final CompletableFuture<Exception> ended = new CompletableFuture<>();
     private volatile CompletableFuture<?> lastMembershipResult = CompletableFuture.completedFuture(null);
+    private volatile CompletableFuture<Void> pause = new CompletableFuture<>();
     private volatile Welcome welcome = Welcome.getDefaultInstance();
     private volatile long lastTickNanos;
     private volatile boolean isOpen;
@@ -323,7 +324,19 @@ final class ClientSession {
         if (envelope.message().getType() == MessageType.MsgSnap) {
             context.deliveryLog.warn("dropped a MsgSnap from member {}: it arrived without its data", envelope.peer());
         } else if (!context.members.isFromRemoved(envelope)) {
-            await(inbox.dispatch(envelope));
+            pauseUntil(inbox.dispatch(envelope));
+        }
+    }
+
+    /** Waits for a stage, unless the session is closing, for which this thread must read to its end. */
+    private void pauseUntil(CompletionStage<Void> accepted) {
+        if (!accepted.equals(RaftCallback.ACCEPTED)) {
+            CompletableFuture<Void> resumed = new CompletableFuture<>();
+            accepted.thenRun(() -> resumed.complete(null));
+            pause = resumed;
+            if (!isClosing) {
+                await(resumed);
+            }
         }
     }
 
@@ -348,6 +361,7 @@ final class ClientSession {
     void close(Exception cause) {
         isClosing = true;
         inbox.close();
+        pause.complete(null);
         outbox.close();
         ended.copy().completeOnTimeout(cause, 1, SECONDS).join();
         end(cause);

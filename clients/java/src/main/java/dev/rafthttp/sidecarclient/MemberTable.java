@@ -20,6 +20,7 @@ import dev.rafthttp.session.Result;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -167,9 +168,20 @@ final class MemberTable {
     }
 
     private synchronized CompletableFuture<Void> replace(Collection<Member> entries) {
+        Set<MemberId> departed = new HashSet<>(members.keySet());
         members.clear();
         isComplete = true;
-        return update(entries);
+        CompletableFuture<Void> result = update(entries);
+        departed.removeAll(members.keySet());
+        departed.forEach(this::discardMessages);
+        return result;
+    }
+
+    /** Drops what waits for the node from a former peer, as the library does. */
+    @GuardedBy("this") private void discardMessages(MemberId sender) {
+        if (session != null) {
+            session.inbox().discard(sender);
+        }
     }
 
     private synchronized CompletableFuture<Void> update(Collection<Member> entries) {
@@ -179,8 +191,8 @@ final class MemberTable {
         for (Member entry : entries) {
             MemberId id = new MemberId(entry.getId());
             members.put(id, entry);
-            if (session != null && entry.getStatus() == STATUS_REMOVED) {
-                session.inbox().discard(id);
+            if (entry.getStatus() == STATUS_REMOVED || entry.getStatus() == STATUS_FORGOTTEN) {
+                discardMessages(id);
             }
         }
         Change change = new Change(++version, new CompletableFuture<>());

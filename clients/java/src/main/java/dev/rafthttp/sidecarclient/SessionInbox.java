@@ -33,7 +33,12 @@ import org.jspecify.annotations.Nullable;
  * because a proposal that has waited through a suspension of the process could overwrite newer writes.
  */
 final class SessionInbox implements Dispatcher.Handler {
-    private static final int QUEUE_MESSAGES = Capacities.DEFAULT.queueMessages();
+    /**
+     * The queues are larger than the library's, so that they hold all that Raft has in flight. A full one pauses the
+     * whole session, and heartbeats then wait until the node has processed the entries in the sockets' buffers.
+     */
+    private static final ExecutorCallback.Limits LIMITS =
+            new ExecutorCallback.Limits(Capacities.DEFAULT.queueMessages(), Integer.MAX_VALUE, 32 << 20);
 
     private final ClientSession.Context context;
     private final BooleanSupplier isLive;
@@ -74,8 +79,9 @@ final class SessionInbox implements Dispatcher.Handler {
             return null;
         }
         Dispatcher opened = onExecutor == null
-                ? new DirectDispatcher(context.memory(), QUEUE_MESSAGES, System::nanoTime, context.threads(), this)
-                : onExecutor.newDispatcher(context.memory(), QUEUE_MESSAGES, this);
+                ? new DirectDispatcher(
+                        context.memory(), LIMITS.backlogMessages(), System::nanoTime, context.threads(), this)
+                : onExecutor.newDispatcher(context.memory(), LIMITS, this);
         context.memory().peerAdded();
         dispatchers.put(sender, opened);
         return opened;

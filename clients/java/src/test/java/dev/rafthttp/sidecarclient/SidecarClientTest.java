@@ -385,6 +385,22 @@ class SidecarClientTest {
         });
     }
 
+    @Test
+    void shouldLetHeartbeatOvertakeWholeWindowOfEntries() throws Exception {
+        ManualExecutor raftThread = new ManualExecutor();
+        client = builder().callbackExecutor(raftThread).build(raft);
+        Wire sidecar = connect();
+        for (int i = 0; i < 5_000; i++) {
+            sidecar.deliver(message(MsgApp, i));
+        }
+        sidecar.deliver(message(MsgHeartbeat, 0));
+        awaitRead(sidecar);
+
+        raftThread.runNext();
+
+        assertThat(raft.processed()).first().isEqualTo(message(MsgHeartbeat, 0));
+    }
+
     /** Waits until the client has read all earlier frames. */
     private void awaitRead(Wire sidecar) throws IOException {
         sidecar.write(ToNode.newBuilder()

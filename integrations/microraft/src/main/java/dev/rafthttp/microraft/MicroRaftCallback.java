@@ -85,10 +85,7 @@ public final class MicroRaftCallback implements RaftCallback {
     @Override
     public CompletionStage<Void> process(Envelope envelope) throws IOException {
         reachable.add(envelope.peer());
-        return process(envelope.message());
-    }
-
-    private CompletionStage<Void> process(Message message) throws IOException {
+        Message message = envelope.message();
         RaftNode target = node();
         // Start the StallWatch when the first message arrives. Starting it in attach() would create a thread for a
         // node that may never be started.

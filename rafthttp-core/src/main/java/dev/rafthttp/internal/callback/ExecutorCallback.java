@@ -52,6 +52,15 @@ public final class ExecutorCallback implements RaftCallback {
     private final Set<Drop> drops = ConcurrentHashMap.newKeySet();
     private volatile boolean isProcessingSnapshot;
 
+    /**
+     * The capacity of a dispatcher, for each priority.
+     *
+     * @param backlogMessages how many proposals, or messages of one group, may wait before further ones are dropped
+     * @param queueMessages how many other messages may wait before their source is paused
+     * @param queueBytes the same in bytes. It is lower if all queues together would exceed an eighth of the budget
+     */
+    public record Limits(int backlogMessages, int queueMessages, long queueBytes) {}
+
     private record Drop(MemberId peer, long group, DropReason reason) {}
 
     /** @param pool submits tasks to {@code executor}, which may block it. Must not reject tasks */
@@ -70,11 +79,10 @@ public final class ExecutorCallback implements RaftCallback {
     /**
      * Creates the queues for the messages of one peer. Their owner must close them.
      *
-     * @param maxMessages the limit of each queue, or of each group's share of it
      * @param handler processes the messages on the executor
      */
-    public Dispatcher newDispatcher(MemoryBudget budget, int maxMessages, Dispatcher.Handler handler) {
-        return new ExecutorDispatcher(executor, budget, maxMessages, clock, handler);
+    public Dispatcher newDispatcher(MemoryBudget budget, Limits limits, Dispatcher.Handler handler) {
+        return new ExecutorDispatcher(executor, budget, limits, clock, handler);
     }
 
     @Override

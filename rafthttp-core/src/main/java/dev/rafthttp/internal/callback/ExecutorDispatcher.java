@@ -23,11 +23,15 @@ final class ExecutorDispatcher implements Dispatcher {
     private final BacklogSource bulkBacklog;
 
     ExecutorDispatcher(
-            CallbackExecutor executor, MemoryBudget budget, int maxMessages, LongSupplier clock, Handler handler) {
-        urgent = new PeerQueue(executor, false, budget, maxMessages, handler);
-        bulk = new PeerQueue(executor, true, budget, maxMessages, handler);
-        urgentBacklog = new BacklogSource(executor, false, budget, maxMessages, clock, handler);
-        bulkBacklog = new BacklogSource(executor, true, budget, maxMessages, clock, handler);
+            CallbackExecutor executor,
+            MemoryBudget budget,
+            ExecutorCallback.Limits limits,
+            LongSupplier clock,
+            Handler handler) {
+        urgent = new PeerQueue(executor, false, budget, limits, handler);
+        bulk = new PeerQueue(executor, true, budget, limits, handler);
+        urgentBacklog = new BacklogSource(executor, false, budget, limits.backlogMessages(), clock, handler);
+        bulkBacklog = new BacklogSource(executor, true, budget, limits.backlogMessages(), clock, handler);
     }
 
     @Override

@@ -26,13 +26,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. State is guarded by this object's monitor, which is not held while calling other code.
  */
 final class PeerQueue implements CallbackExecutor.Source {
-    /** The byte limit, which is lower if all queues together would exceed an eighth of the memory budget. */
-    private static final long MAX_BYTES = 4 << 20;
-
     private final CallbackExecutor executor;
     private final boolean isBulk;
     private final MemoryBudget budget;
-    private final int maxMessages;
+    private final ExecutorCallback.Limits limits;
     private final Dispatcher.Handler handler;
 
     @GuardedBy("this") private final Deque<Item> items = new ArrayDeque<>();
@@ -58,12 +55,12 @@ final class PeerQueue implements CallbackExecutor.Source {
             CallbackExecutor executor,
             boolean isBulk,
             MemoryBudget budget,
-            int maxMessages,
+            ExecutorCallback.Limits limits,
             Dispatcher.Handler handler) {
         this.executor = executor;
         this.isBulk = isBulk;
         this.budget = budget;
-        this.maxMessages = maxMessages;
+        this.limits = limits;
         this.handler = handler;
     }
 
@@ -73,7 +70,7 @@ final class PeerQueue implements CallbackExecutor.Source {
         Item item;
         boolean wasClaimed;
         synchronized (this) {
-            item = messages < maxMessages && fits(size)
+            item = messages < limits.queueMessages() && fits(size)
                     ? new Item(envelope, size, null)
                     : new Item(envelope, 0, new CompletableFuture<>());
             items.add(item);
@@ -92,7 +89,7 @@ final class PeerQueue implements CallbackExecutor.Source {
     }
 
     @GuardedBy("this") private boolean fits(long size) {
-        return bytes + size <= Math.min(MAX_BYTES, budget.maxBytes() / 16 / budget.peers());
+        return bytes + size <= Math.min(limits.queueBytes(), budget.maxBytes() / 16 / budget.peers());
     }
 
     @Override
@@ -162,7 +159,7 @@ final class PeerQueue implements CallbackExecutor.Source {
      */
     private synchronized @Nullable CompletableFuture<Void> admitLast() {
         Item last = items.peekLast();
-        if (last == null || last.backpressure == null || messages > maxMessages) {
+        if (last == null || last.backpressure == null || messages > limits.queueMessages()) {
             return null;
         }
         long size = MessageSize.heapBytes(last.envelope.message());

@@ -41,6 +41,8 @@ import org.jspecify.annotations.Nullable;
  * <p>If the node has an executor, every message waits for it in one of the queues of this peer's {@link Dispatcher}.
  */
 public final class Inbox {
+    private static final long EXECUTOR_QUEUE_BYTES = 4 << 20;
+
     private final PeerEnvironment environment;
     private final MemberId peer;
     private final PeerEvents events;
@@ -198,7 +200,10 @@ public final class Inbox {
             int maxMessages = environment.config().capacities().queueMessages();
             this.recipient = recipient;
             this.dispatcher = node instanceof ExecutorCallback onExecutor
-                    ? onExecutor.newDispatcher(environment.memory(), maxMessages, this)
+                    ? onExecutor.newDispatcher(
+                            environment.memory(),
+                            new ExecutorCallback.Limits(maxMessages, maxMessages, EXECUTOR_QUEUE_BYTES),
+                            this)
                     : new DirectDispatcher(
                             environment.memory(),
                             maxMessages,

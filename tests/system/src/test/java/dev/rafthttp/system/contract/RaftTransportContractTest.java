@@ -254,6 +254,20 @@ class RaftTransportContractTest {
     }
 
     @Test
+    void shouldDropWaitingMessagesOfDepartedPeer() {
+        startPair();
+        follower.thread.execute(disk::join);
+        sendUntilRead(envelopes(MsgApp, NO_GROUP, 0, 10));
+        sendUntilRead(List.of(Envelope.of(probe(leader, follower, MsgApp))));
+
+        follower.transport.setPeers(members(TWO, THREE));
+        disk.complete(null);
+
+        awaitDelivery(start(THREE, members(TWO, THREE)), follower);
+        assertThat(follower.calls("Msg")).isEmpty();
+    }
+
+    @Test
     void shouldKeepPeersWhenUrlIsInvalid() {
         startPair();
 
