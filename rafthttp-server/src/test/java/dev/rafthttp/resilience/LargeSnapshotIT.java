@@ -32,13 +32,15 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("network")
 class LargeSnapshotIT {
     private static final long SNAPSHOT_DATA_BYTES = 1L << 30;
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
     @Test
     void shouldTransferSnapshotLargerThanHeap(@TempDir Path directory) throws Exception {
         // Also limit direct memory, which Jetty's buffer pools use.
         List<String> limits = List.of("-Xmx128m", "-XX:MaxDirectMemorySize=32m");
-        String output =
-                Jvm.main(limits, SmallHeap.class, List.of(directory.toString())).check();
+        String output = Jvm.main(limits, SmallHeap.class, List.of(directory.toString()))
+                .timeout(TIMEOUT)
+                .check();
 
         assertThat(output)
                 .containsPattern("sent 1073741824 bytes of checksum ([0-9a-f]+), received 1073741824 of \\1\\R");
@@ -64,7 +66,7 @@ class LargeSnapshotIT {
                 Files.copy(snapshotData, file);
                 from.sendSnapshot(Envelope.of(snapshot()), SnapshotSource.of(file))
                         .toCompletableFuture()
-                        .get(10, TimeUnit.MINUTES);
+                        .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
                 System.out.printf(
                         "sent %d bytes of checksum %x, received %d of %x%n",
                         snapshotData.position(), snapshotData.checksum(), received[0], received[1]);

@@ -352,7 +352,7 @@ final class Scenario {
                                     .getSnapshot()
                                     .getMetadata()
                                     .getIndex()))
-                    .as("one report for each snapshot")
+                    .as("one report for each snapshot in %s: %s", row, sender.status())
                     .containsExactlyInAnyOrderElementsOf(numbers(ofType(sent.stream(), MsgSnap).stream()));
             PeerStatus status = sender.status();
             long written = sum(status, LaneStatus::sent);
