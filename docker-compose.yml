@@ -18,6 +18,8 @@ x-sidecar-environment: &sidecar-environment
   # Listen on all interfaces, because the container's address changes when it reconnects to the network.
   RAFTHTTP_LISTEN_PEER_URLS: http://0.0.0.0:2380
   RAFTHTTP_LISTEN_NODE: unix:/run/rafthttp/node.sock
+  # The node may run as any user. No other container has the socket's volume.
+  RAFTHTTP_NODE_SOCKET_MODE: "0666"
   # Log Raft safety violations at ERROR level; see docs/guides/safety-checker.md.
   RAFTHTTP_CHECK_SAFETY: "true"
   JAVA_OPTS: ${SIDECAR_JAVA_OPTS:--Xmx256m}

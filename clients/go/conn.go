@@ -70,6 +70,9 @@ func newDialer(config Config) (*dialer, error) {
 func (d *dialer) dial(ctx context.Context, socketBuffer int) (*conn, error) {
 	deadline := time.Now().Add(connectTimeout)
 	socket, err := (&net.Dialer{Deadline: deadline}).DialContext(ctx, d.network, d.address)
+	if d.network == "unix" && errors.Is(err, os.ErrPermission) {
+		return nil, fmt.Errorf("%w; run the node as the sidecar's user, or set the sidecar's --node-socket-mode", err)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -68,12 +68,21 @@ impl Address {
             Address::Tls(host, port, tls) => Box::new(tls.connect(host, connect_tcp(host, *port).await?).await?),
             #[cfg(unix)]
             Address::Unix(path) => {
-                let stream = tokio::net::UnixStream::connect(path).await?;
+                let stream = tokio::net::UnixStream::connect(path).await.map_err(explain_denial)?;
                 limit_buffers(SockRef::from(&stream))?;
                 Box::new(stream)
             }
         })
     }
+}
+
+#[cfg(unix)]
+fn explain_denial(error: io::Error) -> io::Error {
+    if error.kind() != io::ErrorKind::PermissionDenied {
+        return error;
+    }
+    let remedy = "run the node as the sidecar's user, or set the sidecar's --node-socket-mode";
+    io::Error::new(error.kind(), format!("{error}; {remedy}"))
 }
 
 async fn connect_tcp(host: &str, port: u16) -> io::Result<TcpStream> {

@@ -120,7 +120,11 @@ class Dialer:
             if self._token_file:
                 request += f"Authorization: Bearer {self._token_file.read_text().strip()}\r\n"
             if self._url.scheme == "unix":
-                reader, writer = await asyncio.open_unix_connection(self._url.path)
+                try:
+                    reader, writer = await asyncio.open_unix_connection(self._url.path)
+                except PermissionError as error:
+                    raise SidecarError("permission denied; run the node as the sidecar's user, or set the sidecar's"
+                                       " --node-socket-mode") from error
             else:
                 reader, writer = await asyncio.open_connection(self._url.hostname, self._url.port, ssl=self._tls)
         try:

@@ -14,6 +14,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.net.ProtocolException;
 import java.net.SocketAddress;
@@ -104,6 +105,12 @@ final class Connection {
                 return;
             } catch (IOException e) {
                 socket.close();
+                if (!isTcp && e instanceof BindException) {
+                    // The JDK reports EACCES this way.
+                    throw new IOException(
+                            "permission denied; run the node as the sidecar's user, or set the sidecar's --node-socket-mode",
+                            e);
+                }
                 if (failure == null) {
                     failure = e;
                 }

@@ -19,6 +19,7 @@ import picocli.CommandLine.Option;
 public class ApiOptions {
     public static final String LISTEN_NODE = "--listen-node";
 
+    private static final String SOCKET_MODE = "--node-socket-mode";
     private static final String TOKEN_FILE = "--node-token-file";
     private static final String CERT_FILE = "--node-cert-file";
     private static final String KEY_FILE = "--node-key-file";
@@ -31,6 +32,13 @@ public class ApiOptions {
             description = "URL to listen on for the API and the dashboard: http(s)://HOST:PORT or unix:/PATH. A"
                     + " non-loopback address requires --node-token-file.")
     private @Nullable URI listen;
+
+    @Option(
+            names = SOCKET_MODE,
+            paramLabel = "MODE",
+            description = "Octal permissions of a Unix socket: 0660 admits its group, and 0666 every user who can reach"
+                    + " its directory. Default: 0600.")
+    private @Nullable String socketMode;
 
     @Option(
             names = TOKEN_FILE,
@@ -59,7 +67,22 @@ public class ApiOptions {
             throw OptionException.because(LISTEN_NODE, url, "a non-loopback address requires " + TOKEN_FILE);
         }
         return new ApiSettings(
-                url, Optional.ofNullable(token), tls(url.getScheme().equals("https")));
+                url, Optional.ofNullable(token), tls(url.getScheme().equals("https")), socketMode(url));
+    }
+
+    private int socketMode(URI url) {
+        OptionException.requires(
+                SOCKET_MODE,
+                socketMode != null,
+                "a unix " + LISTEN_NODE,
+                url.getScheme().equals(SidecarAddress.UNIX));
+        if (socketMode == null) {
+            return ApiSettings.OWNER_ONLY;
+        }
+        if (!socketMode.matches("0?[67][0-7]{2}")) {
+            throw OptionException.invalid(SOCKET_MODE, socketMode, "an octal mode from 0600 to 0777");
+        }
+        return Integer.parseInt(socketMode, 8);
     }
 
     private Optional<PeerTls> tls(boolean isHttps) {

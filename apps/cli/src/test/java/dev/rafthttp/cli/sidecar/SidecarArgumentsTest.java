@@ -192,6 +192,8 @@ class SidecarArgumentsTest {
         $LAB --listen-peer-urls=http://127.0.0.1:2381 | address is already used by --listen-node
         $LAB --listen-node=http://192.0.2.1:2381 | a non-loopback address requires --node-token-file
         $LAB --listen-node=unix:$DIR/absent/n   | the socket directory must exist
+        $LAB --node-socket-mode=0666            | --node-socket-mode requires a unix --listen-node
+        $LAB --listen-node=unix:$DIR/n --node-socket-mode=438 | an octal mode from 0600 to 0777
         $LAB --listen-node=https://127.0.0.1:1  | an https --listen-node requires --node-cert-file
         $LAB --node-cert-file=a --node-key-file=b | --node-cert-file requires an https --listen-node
         $LAB --node-cert-file=a --node-key-file=b --listen-node=https://127.0.0.1:1 \

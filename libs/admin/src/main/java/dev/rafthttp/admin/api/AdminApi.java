@@ -96,8 +96,7 @@ public final class AdminApi implements AutoCloseable {
         health = new Health(subject::threads);
         Handler all =
                 new ReaderLimit(ApiSettings.MAX_READERS, new Router(version, endpoints), Tap.PATH, EventsApi.PATH);
-        server = new ApiServer(
-                settings.listen(), settings.token(), settings.tls(), all, ApiSettings.MAX_CONNECTIONS, threads);
+        server = new ApiServer(settings, all, ApiSettings.MAX_CONNECTIONS, threads);
     }
 
     private List<TlsStatus> tls() {

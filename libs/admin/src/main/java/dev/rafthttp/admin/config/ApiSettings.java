@@ -12,8 +12,12 @@ import java.util.Optional;
  * @param listen an http, https or unix URL
  * @param token the required bearer token, or empty to disable authentication
  * @param tls the TLS settings, present if the URL is https
+ * @param socketMode the permissions of a Unix socket, from 0 to 0777
  */
-public record ApiSettings(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls) {
+public record ApiSettings(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls, int socketMode) {
+    /** The default mode of a Unix socket, 0600. */
+    public static final int OWNER_ONLY = 0b110_000_000;
+
     /**
      * Maximum number of concurrent connections: the lowest of 1,024, one eighth of the file descriptor limit, and one
      * for each 256 KiB of heap. Each connection may use 64 KiB outside the memory budget.
@@ -26,6 +30,11 @@ public record ApiSettings(URI listen, Optional<TokenFile> token, Optional<PeerTl
 
     /** Maximum number of peers or members that can be added through the API. */
     public static final int MAX_PEERS = 256;
+
+    /** Creates settings with the default mode for a Unix socket. */
+    public ApiSettings(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls) {
+        this(listen, token, tls, OWNER_ONLY);
+    }
 
     /** Returns settings without authentication or TLS. */
     public static ApiSettings plain(URI listen) {

@@ -92,7 +92,7 @@ public final class ApiServer implements AutoCloseable {
      * @param tls the certificate and key for {@code https}; reloaded when the files change
      */
     public ApiServer(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls, Handler api) {
-        this(listen, token, tls, api, ApiSettings.MAX_CONNECTIONS, ServiceThreads.named("api"));
+        this(new ApiSettings(listen, token, tls), api, ApiSettings.MAX_CONNECTIONS, ServiceThreads.named("api"));
     }
 
     /**
@@ -101,22 +101,15 @@ public final class ApiServer implements AutoCloseable {
      * @param connections the maximum number of authenticated connections; half as many unauthenticated connections are
      *     allowed
      */
-    public ApiServer(
-            URI listen,
-            Optional<TokenFile> token,
-            Optional<PeerTls> tls,
-            Handler api,
-            int connections,
-            QueuedThreadPool threads) {
+    public ApiServer(ApiSettings settings, Handler api, int connections, QueuedThreadPool threads) {
         this(
-                listen,
+                settings,
                 api,
-                protectedApi -> guarded(listen, token, protectedApi),
+                protectedApi -> guarded(settings.listen(), settings.token(), protectedApi),
                 CLOSE_TIMEOUT,
-                tls,
                 connections,
                 threads);
-        token.map(ApiToken::new).ifPresent(ApiToken::warnIfFileIsInsecure);
+        settings.token().map(ApiToken::new).ifPresent(ApiToken::warnIfFileIsInsecure);
     }
 
     private static Handler guarded(URI listen, Optional<TokenFile> token, Handler protectedApi) {
@@ -137,24 +130,22 @@ public final class ApiServer implements AutoCloseable {
     /** @param closeTimeout how long {@link #close} waits for in-flight requests */
     public ApiServer(URI listen, Handler api, Duration closeTimeout) {
         this(
-                listen,
+                ApiSettings.plain(listen),
                 api,
                 UnaryOperator.identity(),
                 closeTimeout,
-                Optional.empty(),
                 ApiSettings.MAX_CONNECTIONS,
                 ServiceThreads.named("api"));
     }
 
     private ApiServer(
-            URI listen,
+            ApiSettings settings,
             Handler api,
             UnaryOperator<Handler> guards,
             Duration closeTimeout,
-            Optional<PeerTls> tls,
             int connections,
             QueuedThreadPool threads) {
-        this.listen = listen;
+        this.listen = settings.listen();
         this.closeTimeout = closeTimeout;
         jetty = new Server(threads, null, SharedBufferPool.INSTANCE);
         jetty.setErrorHandler(new JsonErrors());
@@ -176,12 +167,14 @@ public final class ApiServer implements AutoCloseable {
             // Jetty derives a missing Host header from the local address, but a Unix socket address has no host.
             http.setServerAuthority(new HostPort("localhost"));
         }
-        socketFile = isUnix(listen) ? Optional.of(new UnixSocketFile(Path.of(listen.getPath()))) : Optional.empty();
+        socketFile = isUnix(listen)
+                ? Optional.of(new UnixSocketFile(Path.of(listen.getPath()), settings.socketMode()))
+                : Optional.empty();
         connector = new ApiConnector(jetty, requestThreads, new UnauthenticatedExecutor(threads), http1);
         connector.setAcceptedSendBufferSize(SEND_BUFFER_BYTES);
         jetty.addConnector(connector);
         limiter.addTo(connector);
-        this.tls = tls;
+        this.tls = settings.tls();
     }
 
     /** Adds a check that precedes all handlers. Call before {@link #start}. */

@@ -10,19 +10,20 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.EnumSet;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A Unix socket file that only its owner can access. Java cannot create a socket with specific permissions, so the
+ * A Unix socket file with a given mode. Java cannot create a socket with specific permissions, so the
  * socket is bound in a private directory, restricted there, and then moved into place.
  */
 final class UnixSocketFile {
     private static final Logger LOG = LoggerFactory.getLogger(UnixSocketFile.class);
-
-    private static final String SOCKET_PERMISSIONS = "rw-------";
 
     private static final String DIRECTORY_PERMISSIONS = "rwx------";
 
@@ -38,10 +39,19 @@ final class UnixSocketFile {
     private static final int MAX_ATTEMPTS = 100;
 
     private final Path socket;
+    private final Set<PosixFilePermission> permissions = EnumSet.noneOf(PosixFilePermission.class);
     private boolean exists;
 
-    UnixSocketFile(Path socket) {
+    UnixSocketFile(Path socket, int mode) {
         this.socket = socket.toAbsolutePath();
+        // The constants are in the order of the mode's bits, from the highest.
+        int bit = 1 << 8;
+        for (PosixFilePermission permission : PosixFilePermission.values()) {
+            if ((mode & bit) != 0) {
+                permissions.add(permission);
+            }
+            bit >>= 1;
+        }
     }
 
     /** Binds the connector to a new socket and moves the socket into place. */
@@ -51,7 +61,7 @@ final class UnixSocketFile {
         Path temporary = directory.resolve(TEMPORARY_NAME);
         try {
             connector.bind(UnixDomainSocketAddress.of(temporary));
-            Files.setPosixFilePermissions(temporary, PosixFilePermissions.fromString(SOCKET_PERMISSIONS));
+            Files.setPosixFilePermissions(temporary, permissions);
             Files.move(temporary, socket, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
             exists = true;
         } finally {

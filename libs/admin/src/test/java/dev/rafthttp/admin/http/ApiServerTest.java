@@ -2,10 +2,16 @@ package dev.rafthttp.admin.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.RawConnection;
+import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -14,10 +20,32 @@ import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests unhandled requests and graceful shutdown. */
 class ApiServerTest {
+    @ParameterizedTest
+    @EnabledOnOs({OS.LINUX, OS.MAC})
+    @CsvSource({"600, rw-------", "660, rw-rw----", "666, rw-rw-rw-", "741, rwxr----x"})
+    void shouldCreateUnixSocketWithGivenMode(String mode, String expected, @TempDir Path directory) throws IOException {
+        Path socket = directory.resolve("s");
+        ApiSettings settings = new ApiSettings(
+                URI.create("unix:" + socket), Optional.empty(), Optional.empty(), Integer.parseInt(mode, 8));
+
+        try (ApiServer server = new ApiServer(settings, new Handler.Sequence(), 8, new QueuedThreadPool())) {
+            server.start();
+
+            assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(socket)))
+                    .isEqualTo(expected);
+        }
+    }
+
     private static final int BODY_BYTES = 16 << 20;
 
     private final URI url = FreeUrls.next();

@@ -2,6 +2,7 @@ package dev.rafthttp.admin.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;
@@ -13,7 +14,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -48,9 +48,7 @@ class CrowdedApiIT {
     @BeforeEach
     void start() {
         server = new ApiServer(
-                url,
-                Optional.empty(),
-                Optional.empty(),
+                ApiSettings.plain(url),
                 new ReaderLimit(READERS, new StreamingHandler(), "/last"),
                 CONNECTIONS,
                 ServiceThreads.named("api"));
