@@ -53,6 +53,7 @@ nav:
           - guides/groups.md
           - guides/snapshots.md
           - guides/example-node.md
+          - guides/test-your-own-node.md
       - Deploy:
           - guides/installation.md
           - guides/sidecar.md

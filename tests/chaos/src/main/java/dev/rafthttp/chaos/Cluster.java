@@ -1,18 +1,22 @@
 package dev.rafthttp.chaos;
 
-import static org.awaitility.pollinterval.IterativePollInterval.iterative;
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.joining;
+import static java.util.stream.Collectors.mapping;
 
+import dev.rafthttp.chaos.WriteCheck.Replica;
+import java.io.PrintStream;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
-import org.awaitility.core.ConditionFactory;
-import org.awaitility.core.ConditionTimeoutException;
 
 /**
  * A cluster that is defined by a compose file and starts with three members. Closing it deletes the containers and
@@ -33,106 +37,152 @@ final class Cluster implements AutoCloseable {
     /** Startup timeout, assuming that the images are already built. */
     private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
+    /** How long a cluster that has accepted a write may take for the next check. A sidecar may still be starting. */
+    private static final Duration CONTRACT_TIMEOUT = Duration.ofSeconds(30);
+
     private final Kind kind;
+    private final Path checkout;
     private final Docker docker = new Docker();
     private final Compose compose;
     private final Http http;
+    private final Consumer<String> progress;
+    private final Waits waits;
     private final List<Member> members = new ArrayList<>();
     private final List<Member> removed = new ArrayList<>();
 
     /**
      * Creates a cluster without starting it.
      *
-     * @param directory the directory that contains the compose files
+     * @param ownFile the user's compose file, for {@link Kind#OWN}
      * @param timeout the timeout for requests to a store
      * @param variables additional compose file variables, each as {@code NAME=VALUE}
+     * @throws TestFailure if the compose files are invalid
      */
-    Cluster(Kind kind, Path directory, Duration timeout, String... variables) {
+    Cluster(Kind kind, Path checkout, Optional<Path> ownFile, Duration timeout, PrintStream out, String... variables) {
         List<String> environment =
                 Stream.concat(kind.environment().stream(), Stream.of(variables)).toList();
-        this.http = new Http(timeout);
+        List<Path> files = Stream.concat(kind.files().stream().map(checkout::resolve), ownFile.stream())
+                .toList();
+        Map<String, URI> urls = new HashMap<>();
+        NAMES.forEach(name -> urls.put(name, kind.clientUrl(urls.size())));
+        if (kind.hasMembershipChanges()) {
+            urls.put(JOINER, kind.clientUrl(SIZE));
+        }
         this.kind = kind;
-        this.compose = new Compose(directory.resolve(kind.file()), environment, "rafthttp-test-" + kind.label());
+        this.checkout = checkout;
+        this.http = new Http(urls, timeout);
+        this.compose = new Compose(files, environment, "rafthttp-test-" + kind.label());
+        this.progress = line -> out.println(kind.label() + ": " + line);
+        this.waits = new Waits(progress, this::checkContainers);
+        compose.validate();
     }
 
     /**
-     * Starts the cluster and waits until it is healthy.
+     * Starts the cluster, prints its images, and checks that the nodes serve the tests' requests.
      *
-     * @throws ConditionTimeoutException if the cluster does not become healthy
+     * @throws TestFailure if they do not, or a container exits
      */
     void start() throws InterruptedException {
-        compose.up();
-        for (String name : NAMES) {
-            members.add(member(name, members.size()));
+        if (kind == Kind.OWN) {
+            Docker.buildIfMissing("rafthttp", checkout, progress);
+            // Otherwise the tests would pass on an image from before the user's last change.
+            progress.accept("building the nodes, if their file has a build");
+            NAMES.forEach(name -> compose.build(kind.node(name)));
         }
-        awaitHealthy("start", START_TIMEOUT);
+        compose.up();
+        NAMES.forEach(name -> members.add(member(name)));
+        services().entrySet().stream()
+                .collect(groupingBy(
+                        each -> docker.describe(each.getKey()),
+                        LinkedHashMap::new,
+                        mapping(Map.Entry::getValue, joining(", "))))
+                .forEach((image, services) -> progress.accept(services + ": image " + image));
+        new Contract(members(), waits, START_TIMEOUT, kind == Kind.OWN ? CONTRACT_TIMEOUT : START_TIMEOUT).check();
     }
 
-    private Member member(String name, int number) {
+    private Member member(String name) {
         return new Member(
                 name,
                 compose.container(kind.node(name)),
                 compose.container(kind.sidecar(name)),
                 kind.peerHost(name),
-                kind.store(http, number));
+                kind.store(http, name));
     }
 
     /** Starts a fourth member, adds it to the Raft group, and waits until it accepts a write. */
-    void addMember(Member through) {
+    void addMember(Member through) throws InterruptedException {
         compose.join(kind.node(JOINER));
-        Member joiner = member(JOINER, SIZE);
+        Member joiner = member(JOINER);
         members.add(joiner);
         // Wait for the new member to start before adding it. If another member is down, the enlarged cluster cannot
         // reach a quorum without the new member.
-        await("member " + joiner + " to start", START_TIMEOUT)
-                .until(() -> joiner.store().term() >= 0);
-        await("member " + joiner + " to be added", START_TIMEOUT)
-                .untilAsserted(() -> raftStore(through).add(joiner));
-        await("member " + joiner + " to accept a write", START_TIMEOUT)
-                .untilAsserted(() -> joiner.store().put("joined", JOINER));
+        await(
+                "member " + joiner + " to start",
+                START_TIMEOUT,
+                () -> joiner.store().status());
+        await(
+                "member " + joiner + " to be added",
+                START_TIMEOUT,
+                () -> kvStore(through).add(joiner));
+        await(
+                "member " + joiner + " to accept a write",
+                START_TIMEOUT,
+                () -> joiner.store().put("joined", JOINER));
     }
 
     /** Removes a member from the Raft group and leaves its containers running. */
-    void removeMember(Member member, Member through) {
+    void removeMember(Member member, Member through) throws InterruptedException {
         members.remove(member);
         removed.add(member);
-        await("member " + member + " to be removed", START_TIMEOUT)
-                .untilAsserted(() -> raftStore(through).remove(member));
+        await(
+                "member " + member + " to be removed",
+                START_TIMEOUT,
+                () -> kvStore(through).remove(member));
     }
 
-    void makeLeader(Member member) {
-        await("member " + member + " to become leader", START_TIMEOUT).until(() -> {
-            raftStore(member).transferLeadership(member);
-            return member.store().isLeader();
+    void makeLeader(Member member) throws InterruptedException {
+        await("member " + member + " to become leader", START_TIMEOUT, () -> {
+            kvStore(member).transferLeadership(member);
+            Store.Status status = member.store().status();
+            Waits.require(status.isLeader(), () -> "it reports " + status);
         });
     }
 
-    private RaftStore raftStore(Member member) {
-        if (kind.hasMembershipChanges() && member.store() instanceof RaftStore store) {
+    private KvStore kvStore(Member member) {
+        if (kind.hasMembershipChanges() && member.store() instanceof KvStore store) {
             return store;
         }
         throw new IllegalStateException(kind.label() + " does not support membership changes");
     }
 
+    /** Returns the service name of each container, nodes first. */
+    private Map<String, String> services() {
+        List<Member> all = Stream.concat(members.stream(), removed.stream()).toList();
+        Map<String, String> services = new LinkedHashMap<>();
+        all.forEach(member -> services.put(member.node(), kind.node(member.name())));
+        all.forEach(member -> services.put(member.sidecar(), kind.sidecar(member.name())));
+        return services;
+    }
+
     /**
-     * Describes each container that exited unexpectedly. Ignores containers that the test killed and members that shut
-     * down because they were removed.
+     * Fails if a container has exited. Ignores containers that the test killed, and members that shut down because they
+     * were removed.
+     *
+     * @throws TestFailure with the end of the container's log
      */
-    List<String> crashes() {
-        List<String> crashes = new ArrayList<>();
-        for (Member member : Stream.concat(members.stream(), removed.stream()).toList()) {
-            Stream.of(member.node(), member.sidecar())
-                    .distinct()
-                    .forEach(container -> docker.exitStatus(container).ifPresent(status -> {
-                        if (status != EXIT_REMOVED || !removed.contains(member)) {
-                            String service = container.equals(member.node())
-                                    ? kind.node(member.name())
-                                    : kind.sidecar(member.name());
-                            crashes.add(service + " exited with status " + status);
-                        }
-                    }));
-        }
-        return crashes;
+    void checkContainers() {
+        Map<String, String> services = services();
+        docker.exitStatuses(List.copyOf(services.keySet())).forEach((container, status) -> {
+            boolean isRemoved = removed.stream()
+                    .anyMatch(member -> List.of(member.node(), member.sidecar()).contains(container));
+            if (status != EXIT_REMOVED || !isRemoved) {
+                String log = docker.endOfLog(container);
+                throw new TestFailure(services.get(container) + " exited with status " + status
+                        + (log.isEmpty()
+                                ? "; its log is empty"
+                                : "; the end of its log:\n" + log.indent(4).stripTrailing()));
+            }
+        });
     }
 
     Kind kind() {
@@ -155,13 +205,13 @@ final class Cluster implements AutoCloseable {
     /** Waits for a leader and returns it. */
     Member leader() throws InterruptedException {
         List<Member> leaders = new ArrayList<>();
-        await("leader", START_TIMEOUT).until(() -> {
+        await("a leader", START_TIMEOUT, () -> {
             for (Member member : members) {
-                if (member.store().isLeader()) {
+                if (member.store().status().isLeader()) {
                     leaders.add(member);
                 }
             }
-            return !leaders.isEmpty();
+            Waits.require(!leaders.isEmpty(), () -> "no member reports itself as the leader");
         });
         return leaders.get(leaders.size() - 1);
     }
@@ -176,46 +226,47 @@ final class Cluster implements AutoCloseable {
         long start = System.nanoTime();
         for (Member through : members) {
             String key = "probe-" + tag + "-" + through;
-            await("member " + through + " to accept a write", timeout).until(() -> {
-                through.store().put(key, tag);
-                return true;
-            });
+            List<Operation> write = new ArrayList<>();
+            await(
+                    "member " + through + " to accept a write",
+                    timeout,
+                    () -> write.add(Operation.write(through, key, tag)));
             for (Member at : members) {
-                await("write to replicate from member " + through + " to member " + at, timeout)
-                        .until(() -> at.store().get(key).isPresent());
+                await(
+                        "an acknowledged write to reach member " + at,
+                        timeout,
+                        () -> Waits.require(
+                                at.store().get(key).value().isPresent(),
+                                () -> "it has no value, or has lost it: " + write.get(0)));
             }
         }
         return Duration.ofNanos(System.nanoTime() - start);
     }
 
-    /** Waits for the replicas to converge and returns their state, or empty on timeout. */
-    Optional<Replica> awaitEqualReplicas(Duration timeout) throws InterruptedException {
-        Set<Replica> replicas = new HashSet<>();
+    /** Waits for the replicas to converge, and returns them. They differ if they have not converged in time. */
+    List<Replica> awaitEqualReplicas(Duration timeout) throws InterruptedException {
+        List<Replica> replicas = new ArrayList<>();
         try {
-            await("equal replicas", timeout).until(() -> {
+            await("equal replicas", timeout, () -> {
                 replicas.clear();
                 for (Member member : members) {
-                    replicas.add(member.store().replica());
+                    replicas.add(Replica.read(member));
                 }
-                return replicas.size() == 1;
+                Optional<Finding> difference = WriteCheck.difference(replicas);
+                Waits.require(
+                        difference.isEmpty(), () -> difference.orElseThrow().summary());
             });
-            return Optional.of(replicas.iterator().next());
-        } catch (ConditionTimeoutException different) {
-            return Optional.empty();
+        } catch (Waits.ExpiredException e) {
+            if (replicas.size() < members.size()) {
+                throw e;
+            }
         }
+        return replicas;
     }
 
-    /**
-     * Returns an Awaitility condition that ignores request errors. The poll interval increases over time, because
-     * polling competes with the members for CPU.
-     */
-    static ConditionFactory await(String description, Duration timeout) {
-        return Awaitility.await(description)
-                .atMost(timeout)
-                .pollInSameThread()
-                .pollDelay(Duration.ZERO)
-                .pollInterval(iterative(last -> last.plus(last.dividedBy(30)), Duration.ofMillis(20)))
-                .ignoreExceptionsMatching(failure -> !(failure instanceof InterruptedException));
+    /** See {@link Waits#await}. */
+    void await(String what, Duration timeout, Waits.Attempt attempt) throws InterruptedException {
+        waits.await(what, timeout, attempt);
     }
 
     /** Saves the container logs to a file. */

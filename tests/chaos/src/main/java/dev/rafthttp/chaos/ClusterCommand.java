@@ -1,14 +1,18 @@
 package dev.rafthttp.chaos;
 
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Model.CommandSpec;
@@ -20,15 +24,20 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "rafthttp-cluster",
         description = "Starts Docker Compose clusters and injects faults under write load. Reports"
-                + " lost writes and recovery times, then removes the clusters.",
+                + " lost writes, stale reads and recovery times, then removes the clusters.",
         exitCodeListHeading = "Exit status:%n",
         exitCodeList = {
-            "0:all clusters recovered with identical replicas, no lost writes" + " and no safety violations",
+            "0:all clusters recovered with identical replicas, no lost writes, no stale reads and no safety violations",
             "1:a check failed or a scenario could not be run",
             "2:invalid usage"
         })
 final class ClusterCommand implements Callable<Integer> {
     private static final long[] SEEDS = {1, 2, 3};
+    private static final List<String> OVERRIDE_FILES = List.of(
+            "docker-compose.override.yml",
+            "docker-compose.override.yaml",
+            "compose.override.yml",
+            "compose.override.yaml");
 
     /**
      * The request timeout. It is long enough for a healthy cluster, and short enough that writes fail quickly during a
@@ -57,6 +66,18 @@ final class ClusterCommand implements Callable<Integer> {
                     + " (etcd-raft on etcd's transport); repeatable;"
                     + " implies --cluster=kv unless --cluster is set (default: microraft)")
     private List<String> nodes = List.of();
+
+    @Option(
+            names = "--compose-file",
+            paramLabel = "FILE",
+            description = "test your own node, which FILE defines as node-a, node-b and node-c; see " + Contract.GUIDE)
+    private @Nullable Path ownFile;
+
+    @Option(
+            names = "--linearizable-reads",
+            description = "read from every member during the faults, and fail on a stale read; always on for the"
+                    + " example stores that promise linearizable reads")
+    private boolean linearizableReads;
 
     @Option(
             names = "--differential",
@@ -93,6 +114,13 @@ final class ClusterCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException {
+        if (ownFile != null && (differential || !clusters.isEmpty() || !nodes.isEmpty())) {
+            throw new ParameterException(
+                    spec.commandLine(), "--compose-file cannot be combined with --cluster, --node or --differential");
+        }
+        if (ownFile != null && !Files.isRegularFile(ownFile)) {
+            throw invalidValue("--compose-file", ownFile.toString(), "an existing file");
+        }
         if (differential) {
             return compare();
         }
@@ -102,6 +130,7 @@ final class ClusterCommand implements Callable<Integer> {
             scenarios.forEach(scenario -> out.println(scenario.label()));
             return ExitCode.OK;
         }
+        warnOfIgnoredFiles();
         if (!isDockerRunning()) {
             return ExitCode.SOFTWARE;
         }
@@ -114,9 +143,10 @@ final class ClusterCommand implements Callable<Integer> {
     }
 
     private int compare() throws InterruptedException {
-        if (!clusters.isEmpty() || !seeds.isEmpty() || keep) {
+        if (!clusters.isEmpty() || !seeds.isEmpty() || keep || linearizableReads) {
             throw new ParameterException(
-                    spec.commandLine(), "--differential cannot be combined with --cluster, --seed or --keep");
+                    spec.commandLine(),
+                    "--differential cannot be combined with --cluster, --seed, --keep or --linearizable-reads");
         }
         List<Outage> outages = select(Outage.ALL, Outage::label);
         List<Kind> kinds = nodes.isEmpty()
@@ -126,6 +156,7 @@ final class ClusterCommand implements Callable<Integer> {
             outages.forEach(outage -> out.println(outage.label()));
             return ExitCode.OK;
         }
+        warnOfIgnoredFiles();
         if (!isDockerRunning()) {
             return ExitCode.SOFTWARE;
         }
@@ -142,38 +173,94 @@ final class ClusterCommand implements Callable<Integer> {
         return running;
     }
 
+    /** {@code docker compose} reads these files by itself, so a user would expect them to apply here too. */
+    private void warnOfIgnoredFiles() {
+        Optional<Path> used =
+                Optional.ofNullable(ownFile).map(file -> file.toAbsolutePath().normalize());
+        Stream<String> overrides = Stream.concat(Stream.of(directory, Path.of("")), used.map(Path::getParent).stream())
+                .flatMap(folder -> OVERRIDE_FILES.stream()
+                        .map(name -> folder.resolve(name).toAbsolutePath().normalize()))
+                .distinct()
+                .filter(file -> Files.exists(file) && !used.equals(Optional.of(file)))
+                .map(Path::toString);
+        Stream<String> variable =
+                Stream.ofNullable(System.getenv("COMPOSE_FILE")).map(value -> "COMPOSE_FILE=" + value);
+        Stream.concat(overrides, variable)
+                .forEach(ignored -> out.println("WARNING: ignoring " + ignored + "; the tests use your own node only"
+                        + " from --compose-file (see " + Contract.GUIDE + ")"));
+    }
+
+    /** Runs the scenarios on one cluster, up to the first one that fails. */
     private void run(Kind kind, List<Scenario> scenarios, Table table) throws InterruptedException {
-        out.println("starting cluster from " + kind.file());
-        String running = "start";
-        boolean failed = true;
-        Cluster cluster = new Cluster(kind, directory, REQUEST_TIMEOUT);
+        Cluster cluster;
+        try {
+            cluster = new Cluster(kind, directory, Optional.ofNullable(ownFile), REQUEST_TIMEOUT, out);
+        } catch (TestFailure invalid) {
+            table.addFailure(kind, "start", invalid);
+            return;
+        }
+        out.println(kind.label() + ": starting " + cluster);
+        int earlierProblems = table.problems();
+        Scenario running = null;
         try {
             cluster.start();
-            for (Scenario scenario : scenarios) {
-                running = scenario.label();
-                out.println(kind.label() + " " + running);
-                table.add(kind, scenario, scenario.run(cluster, running, out));
+            WriteCheck writes = new WriteCheck();
+            for (int i = 0; i < scenarios.size() && table.problems() == earlierProblems; i++) {
+                running = scenarios.get(i);
+                out.println(kind.label() + " " + running.label());
+                table.add(
+                        kind,
+                        running,
+                        running.run(cluster, writes, linearizableReads || kind.hasLinearizableReads(), out));
             }
-            failed = false;
         } catch (RuntimeException failure) {
-            out.println("FAILED: " + failure);
-            table.addFailure(kind, running, failure);
+            table.addFailure(kind, running == null ? "start" : running.label(), failure);
         } finally {
+            boolean hasScenarioFailed = table.problems() > earlierProblems;
             Path log = directory.resolve("tests/chaos/target/" + kind.label() + ".log");
             cluster.saveLogs(log);
-            out.println("container logs saved to " + log);
-            if (kind.hasSidecars()) {
+            out.println(kind.label() + ": container logs saved to " + log);
+            if (kind.hasSidecars() && running != null) {
                 table.add(kind, SafetyLog.read(log));
             }
-            if (failed && keep) {
-                out.println("cluster left running: " + cluster);
+            boolean hasFailed = table.problems() > earlierProblems;
+            if (hasFailed) {
+                table.addAdvice(kind.label() + ": the logs are in " + log + ", with times in UTC");
+                table.addAdvice(
+                        kind.label() + ": repeat with " + repeatCommand(kind, hasScenarioFailed ? running : null));
+            }
+            if (hasFailed && keep) {
+                table.addAdvice(kind.label() + ": the cluster is still running; manage it with " + cluster);
             } else {
                 cluster.close();
             }
         }
     }
 
+    /** @param scenario the scenario that failed, or null to repeat the whole run */
+    private String repeatCommand(Kind kind, @Nullable Scenario scenario) {
+        String program = directory.resolve("bin/rafthttp-cluster") + " ";
+        if (scenario == null) {
+            return (program
+                            + spec.commandLine().getParseResult().originalArgs().stream()
+                                    .map(ClusterCommand::shellWord)
+                                    .collect(Collectors.joining(" ")))
+                    .strip();
+        }
+        String cluster = ownFile == null
+                ? kind.nodeType().map(type -> "--node " + type).orElse("--cluster etcd")
+                : "--compose-file " + shellWord(ownFile.toString());
+        return program + cluster + (linearizableReads ? " --linearizable-reads " : " ") + scenario.options();
+    }
+
+    private static String shellWord(String word) {
+        return word.matches("[\\w./=-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+    }
+
     private List<Kind> kinds() {
+        if (ownFile != null) {
+            return List.of(Kind.OWN);
+        }
         List<Kind> kv = nodes.isEmpty()
                 ? List.of(Kind.KV)
                 : nodes.stream().map(this::kindOf).toList();
@@ -192,21 +279,13 @@ final class ClusterCommand implements Callable<Integer> {
     }
 
     private Kind kindOf(String node) {
-        return switch (node) {
-            case "microraft" -> Kind.KV;
-            case "go" -> Kind.KV_GO;
-            case "sharded" -> Kind.KV_SHARDED;
-            case "rust" -> Kind.KV_RUST;
-            case "openraft" -> Kind.KV_OPENRAFT;
-            case "hashicorp" -> Kind.KV_HASHICORP;
-            case "control-hashicorp" -> Kind.CONTROL_HASHICORP;
-            case "control" -> Kind.CONTROL;
-            default ->
-                throw invalidValue(
-                        "--node",
-                        node,
-                        "microraft, go, sharded, rust, openraft, hashicorp, control-hashicorp or control");
-        };
+        List<String> types = Stream.of(Kind.values())
+                .flatMap(kind -> kind.nodeType().stream())
+                .toList();
+        return Stream.of(Kind.values())
+                .filter(kind -> kind.nodeType().equals(Optional.of(node)))
+                .findFirst()
+                .orElseThrow(() -> invalidValue("--node", node, "one of " + String.join(", ", types)));
     }
 
     private List<Scenario> scenarios() {

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Manages the containers of one compose file. {@link #close} removes containers, networks and volumes, but keeps the
+ * Manages the containers of one compose project. {@link #close} removes containers, networks and volumes, but keeps the
  * images.
  */
 final class Compose implements AutoCloseable {
@@ -19,7 +19,7 @@ final class Compose implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    private final Path file;
+    private final List<Path> files;
     private final List<String> environment;
     private final String project;
     private final List<String> program;
@@ -27,11 +27,12 @@ final class Compose implements AutoCloseable {
     /**
      * Creates a compose project without starting it.
      *
+     * @param files the files to merge. Their relative paths start at the directory of the last one
      * @param environment the compose file variables, each as {@code NAME=VALUE}
      * @param project a unique project name
      */
-    Compose(Path file, List<String> environment, String project) {
-        this.file = file;
+    Compose(List<Path> files, List<String> environment, String project) {
+        this.files = files;
         this.environment = environment;
         this.project = project;
         this.program = program();
@@ -52,6 +53,22 @@ final class Compose implements AutoCloseable {
         return List.of(Command.find("docker-compose").toString());
     }
 
+    /** @throws TestFailure if Compose rejects the files */
+    void validate() {
+        List<String> command = command();
+        command.addAll(List.of("config", "--quiet"));
+        Command.Result result = Command.of(command).timeout(TIMEOUT).run();
+        if (result.status() != 0) {
+            throw new TestFailure("Compose rejects " + files.get(files.size() - 1) + ": "
+                    + result.output().strip());
+        }
+    }
+
+    /** Builds a service's image from the current sources. Does nothing if the service names only an image. */
+    void build(String service) {
+        compose(UP_TIMEOUT, "build", service);
+    }
+
     /** Cleans up after any earlier run and starts the containers. */
     void up() {
         close();
@@ -67,7 +84,7 @@ final class Compose implements AutoCloseable {
     String container(String service) {
         String id = compose(TIMEOUT, "--profile=join", "ps", "--all", "--quiet", service);
         if (id.isEmpty()) {
-            throw new IllegalStateException("no container found for service " + service + " in " + file);
+            throw new IllegalStateException("no container found for service " + service + " in " + files);
         }
         return id;
     }
@@ -111,7 +128,12 @@ final class Compose implements AutoCloseable {
             command.addAll(environment);
         }
         command.addAll(program);
-        command.addAll(List.of("--project-name", project, "--file", file.toString()));
+        command.addAll(List.of(
+                "--project-name",
+                project,
+                "--project-directory",
+                files.get(files.size() - 1).toAbsolutePath().resolveSibling("").toString()));
+        files.forEach(file -> command.addAll(List.of("--file", file.toString())));
         return command;
     }
 }

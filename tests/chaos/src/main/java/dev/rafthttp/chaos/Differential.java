@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -136,7 +137,8 @@ final class Differential {
         if (clusters.containsKey(kind)) {
             return;
         }
-        Cluster cluster = new Cluster(kind, directory, REQUEST_TIMEOUT, SIDECAR_OPTIONS, NODE_OPTIONS);
+        Cluster cluster =
+                new Cluster(kind, directory, Optional.empty(), REQUEST_TIMEOUT, out, SIDECAR_OPTIONS, NODE_OPTIONS);
         clusters.put(kind, cluster);
         try {
             cluster.start();

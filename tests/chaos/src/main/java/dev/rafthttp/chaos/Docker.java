@@ -1,16 +1,22 @@
 package dev.rafthttp.chaos;
 
 import dev.rafthttp.testkit.Command;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.OptionalInt;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 
 /** Injects and repairs faults in running containers. Thread-safe. */
 final class Docker {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(20);
+    private static final int LOG_LINES = 20;
+    private static final String STOPPED = "false ";
 
     private final Set<String> killed = ConcurrentHashMap.newKeySet();
 
@@ -35,12 +41,47 @@ final class Docker {
         killed.remove(container);
     }
 
-    /** Returns the exit status of a container, or empty if it is running or was stopped by {@link #kill}. */
-    OptionalInt exitStatus(String container) {
-        String status = docker("inspect", "--format", "{{if not .State.Running}}{{.State.ExitCode}}{{end}}", container);
-        return status.isEmpty() || killed.contains(container)
-                ? OptionalInt.empty()
-                : OptionalInt.of(Integer.parseInt(status));
+    /** Returns the exit status of each container that has stopped, unless {@link #kill} stopped it. */
+    Map<String, Integer> exitStatuses(List<String> containers) {
+        List<String> arguments =
+                new ArrayList<>(List.of("inspect", "--format", "{{.State.Running}} {{.State.ExitCode}}"));
+        arguments.addAll(containers);
+        List<String> states = docker(arguments.toArray(String[]::new)).lines().toList();
+        Map<String, Integer> statuses = new LinkedHashMap<>();
+        for (int i = 0; i < containers.size(); i++) {
+            if (states.get(i).startsWith(STOPPED) && !killed.contains(containers.get(i))) {
+                statuses.put(containers.get(i), Integer.parseInt(states.get(i).substring(STOPPED.length())));
+            }
+        }
+        return statuses;
+    }
+
+    /** Returns the last lines that a container has written. */
+    String endOfLog(String container) {
+        return Command.of("docker", "logs", "--tail", LOG_LINES, container)
+                .timeout(TIMEOUT)
+                .run()
+                .output()
+                .strip();
+    }
+
+    /** Describes a container's image and command. */
+    String describe(String container) {
+        return docker("inspect", "--format", "{{.Config.Image}} ({{slice .Image 7 19}}), running {{.Path}}", container);
+    }
+
+    /** Builds an image from a directory, unless it exists. */
+    static void buildIfMissing(String image, Path directory, Consumer<String> progress) {
+        if (Command.of("docker", "image", "inspect", image)
+                        .timeout(TIMEOUT)
+                        .run()
+                        .status()
+                != 0) {
+            progress.accept("building the image " + image + ", which takes several minutes");
+            Command.of("docker", "build", "--tag", image, directory)
+                    .timeout(BUILD_TIMEOUT)
+                    .check();
+        }
     }
 
     /** Pauses a container with SIGSTOP. The kernel continues to accept connections. */

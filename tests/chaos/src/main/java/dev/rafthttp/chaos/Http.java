@@ -1,87 +1,151 @@
 package dev.rafthttp.chaos;
 
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpClient.Redirect;
 import java.net.http.HttpClient.Version;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpTimeoutException;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
 
-/** Sends HTTP requests to the members' stores. Thread-safe. */
+/** Sends HTTP requests to the members' stores, and follows redirects between them. Thread-safe. */
 final class Http {
     /** Timeout for requests that read or hash the entire store. */
     private static final Duration LONG_TIMEOUT = Duration.ofMinutes(1);
 
+    private static final Set<Integer> REDIRECTS = Set.of(301, 302, 307, 308);
+    private static final int MAX_REDIRECTS = 5;
+    private static final int NOT_IMPLEMENTED = 501;
+    private static final int QUOTED_CHARACTERS = 200;
+
+    private final Map<String, URI> urls;
     private final Duration timeout;
     private final HttpClient client;
 
-    /** Creates a client with the given request timeout. */
-    Http(Duration timeout) {
+    /** A response that no correct node gives, so that there is no point in retrying. */
+    static final class UnexpectedResponseException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        UnexpectedResponseException(String message) {
+            super(message);
+        }
+    }
+
+    /** @param member the member that responded, after any redirect */
+    record Response(String member, String request, int status, String body) {
+        /** @throws IOException unless the status is 2xx */
+        Response ok() throws IOException {
+            if (status / 100 == 2) {
+                return this;
+            }
+            if (status / 100 == 5 && status != NOT_IMPLEMENTED) {
+                throw new IOException(toString());
+            }
+            throw unexpected("status 2xx, or 503 while the member cannot serve the request");
+        }
+
+        /** @param expected describes the object */
+        JsonObject json(String expected) throws IOException {
+            try {
+                JsonElement json = JsonParser.parseString(ok().body);
+                if (json.isJsonObject()) {
+                    return json.getAsJsonObject();
+                }
+            } catch (JsonParseException e) {
+                throw unexpected(expected);
+            }
+            throw unexpected(expected);
+        }
+
+        UnexpectedResponseException unexpected(String expected) {
+            return new UnexpectedResponseException(this + "; expected " + expected);
+        }
+
+        @Override
+        public String toString() {
+            return "member " + member + " responded to " + request + " with " + status + " " + quoted(body.strip());
+        }
+    }
+
+    /** @param urls the client URL of each member, by name */
+    Http(Map<String, URI> urls, Duration timeout) {
+        this.urls = new TreeMap<>(urls);
         this.timeout = timeout;
         this.client = HttpClient.newBuilder()
                 .version(Version.HTTP_1_1)
                 .connectTimeout(timeout)
-                .followRedirects(Redirect.NORMAL)
                 .build();
     }
 
-    HttpResponse<String> get(URI url) throws IOException, InterruptedException {
-        return send(HttpRequest.newBuilder(url).timeout(timeout));
+    static String quoted(String text) {
+        String line = text.replace("\n", "\\n");
+        return "'" + (line.length() > QUOTED_CHARACTERS ? line.substring(0, QUOTED_CHARACTERS) + "…" : line) + "'";
     }
 
-    /** Sends a GET request like {@link #get}, but with a longer timeout for large responses. */
-    HttpResponse<String> getAll(URI url) throws IOException, InterruptedException {
-        return send(HttpRequest.newBuilder(url).timeout(LONG_TIMEOUT));
+    Response send(String member, String method, String path, String body) throws IOException, InterruptedException {
+        return send(member, method, path, body, timeout);
     }
 
-    HttpResponse<String> put(URI url, String body) throws IOException, InterruptedException {
-        return send(HttpRequest.newBuilder(url).timeout(timeout).PUT(BodyPublishers.ofString(body)));
+    /** Like {@link #send}, with a longer timeout for a request that reads the entire store. */
+    Response sendForAll(String member, String method, String path, String body)
+            throws IOException, InterruptedException {
+        return send(member, method, path, body, LONG_TIMEOUT);
     }
 
-    HttpResponse<String> delete(URI url) throws IOException, InterruptedException {
-        return send(HttpRequest.newBuilder(url).timeout(timeout).DELETE());
-    }
-
-    /** Posts a JSON object and parses the JSON response. */
-    JsonObject post(URI url, JsonObject body) throws IOException, InterruptedException {
-        return json(send(HttpRequest.newBuilder(url).timeout(timeout).POST(BodyPublishers.ofString(body.toString()))));
-    }
-
-    /** Posts a JSON object like {@link #post}, but with a longer timeout for large responses. */
-    JsonObject postForAll(URI url, JsonObject body) throws IOException, InterruptedException {
-        return json(
-                send(HttpRequest.newBuilder(url).timeout(LONG_TIMEOUT).POST(BodyPublishers.ofString(body.toString()))));
-    }
-
-    private HttpResponse<String> send(HttpRequest.Builder request) throws IOException, InterruptedException {
-        return client.send(request.build(), BodyHandlers.ofString());
-    }
-
-    /**
-     * Parses the response body as a JSON object.
-     *
-     * @throws IOException if the status is not 2xx
-     */
-    static JsonObject json(HttpResponse<String> response) throws IOException {
-        return JsonParser.parseString(ok(response).body()).getAsJsonObject();
-    }
-
-    /**
-     * Returns the response if it was successful.
-     *
-     * @throws IOException if the status is not 2xx
-     */
-    static HttpResponse<String> ok(HttpResponse<String> response) throws IOException {
-        if (response.statusCode() / 100 != 2) {
-            throw new IOException(response.uri() + " responded with HTTP " + response.statusCode() + ": "
-                    + response.body().strip());
+    private Response send(String first, String method, String path, String body, Duration limit)
+            throws IOException, InterruptedException {
+        String request = method + " " + path;
+        String member = first;
+        URI url = Objects.requireNonNull(urls.get(member)).resolve(path);
+        for (int redirects = 0; ; redirects++) {
+            HttpResponse<String> received;
+            try {
+                received = client.send(
+                        HttpRequest.newBuilder(url)
+                                .timeout(limit)
+                                .method(
+                                        method,
+                                        body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body))
+                                .build(),
+                        BodyHandlers.ofString());
+            } catch (HttpTimeoutException e) {
+                throw new IOException(
+                        "member " + member + " did not respond to " + request + " within " + limit.toSeconds() + " s",
+                        e);
+            } catch (IOException e) {
+                throw new IOException("member " + member + " did not respond to " + request + " (" + e + ")", e);
+            }
+            Response response = new Response(member, request, received.statusCode(), received.body());
+            if (!REDIRECTS.contains(response.status)) {
+                return response;
+            }
+            if (redirects == MAX_REDIRECTS) {
+                throw new IOException(response + ", after " + MAX_REDIRECTS + " redirects");
+            }
+            String location = received.headers().firstValue("Location").orElse("");
+            member = memberAt(location, response);
+            url = URI.create(location);
         }
-        return response;
+    }
+
+    private String memberAt(String location, Response redirect) throws UnexpectedResponseException {
+        return urls.entrySet().stream()
+                .filter(member ->
+                        location.replace("//localhost:", "//127.0.0.1:").startsWith(member.getValue() + "/"))
+                .map(Map.Entry::getKey)
+                .findFirst()
+                .orElseThrow(() -> redirect.unexpected("a redirect to one of " + urls.values()
+                        + ", which the tests can reach, and not to " + quoted(location)));
     }
 }

@@ -3,107 +3,68 @@ package dev.rafthttp.chaos;
 import java.net.URI;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The cluster types under test, with their compose files and service names. */
 enum Kind {
     /** MicroRaft key-value nodes from the demo, each with a sidecar. */
-    KV("docker-compose.yml", "node", "sidecar") {
-        @Override
-        Store store(Http http, int member) {
-            return new KvNodeStore(http, URI.create("http://127.0.0.1:" + (8_081 + member)));
-        }
-    },
+    KV(808),
 
     /** Nodes from {@code examples/etcd-raft}, each with a sidecar. */
-    KV_GO("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=go") {
-        @Override
-        Store store(Http http, int member) {
-            return raftStore(http, 8_181 + member);
-        }
-    },
+    KV_GO(818, "RAFT_NODE=go"),
 
     /** Nodes from {@code examples/etcd-raft/sharded}, each with 64 groups behind one sidecar. */
-    KV_SHARDED("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=sharded", "PORT_PREFIX=828") {
-        @Override
-        Store store(Http http, int member) {
-            return raftStore(http, 8_281 + member);
-        }
-    },
+    KV_SHARDED(828, "RAFT_NODE=sharded"),
 
     /** Nodes from {@code examples/raft-rs}, each with a sidecar. */
-    KV_RUST("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=rust", "PORT_PREFIX=838") {
-        @Override
-        Store store(Http http, int member) {
-            return raftStore(http, 8_381 + member);
-        }
-    },
+    KV_RUST(838, "RAFT_NODE=rust"),
 
     /** Nodes from {@code examples/openraft}, each with a sidecar. */
-    KV_OPENRAFT("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=openraft", "PORT_PREFIX=858") {
-        @Override
-        Store store(Http http, int member) {
-            return raftStore(http, 8_581 + member);
-        }
-    },
+    KV_OPENRAFT(858, "RAFT_NODE=openraft"),
 
     /**
      * Nodes from {@code examples/etcd-raft} that use etcd's transport. They have no sidecar, so sidecar faults are
      * applied to the node instead.
      */
-    CONTROL("deploy/compose/control.yml", "node", "node") {
-        @Override
-        Store store(Http http, int member) {
-            return raftStore(http, 8_481 + member);
-        }
-    },
+    CONTROL(848),
 
     /** Nodes from {@code examples/hashicorp-raft}, each with a sidecar. */
-    KV_HASHICORP("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=hashicorp", "PORT_PREFIX=878") {
-        @Override
-        Store store(Http http, int member) {
-            return raftStore(http, 8_781 + member);
-        }
-    },
+    KV_HASHICORP(878, "RAFT_NODE=hashicorp"),
 
     /** The same nodes on hashicorp/raft's {@code NetworkTransport}, without sidecars. */
-    CONTROL_HASHICORP(
-            "deploy/compose/control.yml", "node", "node", "RAFT_NODE=hashicorp", "TRANSPORT=tcp", "PORT_PREFIX=888") {
-        @Override
-        Store store(Http http, int member) {
-            return raftStore(http, 8_881 + member);
-        }
-    },
+    CONTROL_HASHICORP(888, "RAFT_NODE=hashicorp", "TRANSPORT=tcp"),
+
+    /** The user's nodes, which {@code --compose-file} adds to the sidecars. */
+    OWN(898),
 
     /** Unmodified etcd members, each with a relay. */
-    ETCD("deploy/compose/etcd.yml", "etcd", "relay") {
-        @Override
-        Store store(Http http, int member) {
-            return new EtcdStore(http, URI.create("http://127.0.0.1:" + (12_379 + 10_000 * member)));
-        }
-    };
+    ETCD(0);
 
-    private final String file;
-    private final String node;
-    private final String sidecar;
+    private static final String SIDECARS = "deploy/compose/sidecars.yml";
+
+    /** All but the last digit of the nodes' published ports. */
+    private final int portPrefix;
 
     @SuppressWarnings("ImmutableEnumChecker") // Safe to store in an enum, because the list is immutable.
     private final List<String> environment;
 
     /** @param environment the compose file variables, each as {@code NAME=VALUE} */
-    Kind(String file, String node, String sidecar, String... environment) {
-        this.file = file;
-        this.node = node;
-        this.sidecar = sidecar;
-        this.environment = List.of(environment);
+    Kind(int portPrefix, String... environment) {
+        this.portPrefix = portPrefix;
+        this.environment = Stream.concat(Stream.of(environment), Stream.of("PORT_PREFIX=" + portPrefix))
+                .toList();
     }
 
-    private static Store raftStore(Http http, int port) {
-        return new RaftStore(http, URI.create("http://127.0.0.1:" + port));
-    }
-
-    /** Returns the path of the compose file, relative to the repository root. */
-    String file() {
-        return file;
+    /** Returns the paths of the project's compose files, relative to the repository root. */
+    List<String> files() {
+        return switch (this) {
+            case KV -> List.of("docker-compose.yml");
+            case KV_GO, KV_SHARDED, KV_RUST, KV_OPENRAFT, KV_HASHICORP -> List.of(SIDECARS, "deploy/compose/raft.yml");
+            case CONTROL, CONTROL_HASHICORP -> List.of("deploy/compose/control.yml");
+            case OWN -> List.of(SIDECARS);
+            case ETCD -> List.of("deploy/compose/etcd.yml");
+        };
     }
 
     /** Returns the compose file variables, each as {@code NAME=VALUE}. */
@@ -113,12 +74,12 @@ enum Kind {
 
     /** Returns the service name of a member's node. */
     String node(String member) {
-        return node + "-" + member;
+        return (this == ETCD ? "etcd-" : "node-") + member;
     }
 
-    /** Returns the service name of a member's sidecar or relay. */
+    /** Returns the service name of a member's sidecar or relay, or of its node if it has neither. */
     String sidecar(String member) {
-        return sidecar + "-" + member;
+        return hasSidecars() ? (this == ETCD ? "relay-" : "sidecar-") + member : node(member);
     }
 
     /** Returns the host name in a member's peer URL. */
@@ -127,15 +88,20 @@ enum Kind {
     }
 
     boolean hasSidecars() {
-        return !sidecar.equals(node);
+        return this != CONTROL && this != CONTROL_HASHICORP;
     }
 
     /**
-     * Returns whether the store can add and remove members. The sharded store has a fixed layout, and the MicroRaft
-     * store has no membership API.
+     * Returns whether the tests add and remove members. The sharded store has a fixed layout, and the MicroRaft store
+     * has no membership API.
      */
     boolean hasMembershipChanges() {
-        return this != KV && this != KV_SHARDED && this != ETCD;
+        return this != KV && this != KV_SHARDED && this != OWN && this != ETCD;
+    }
+
+    /** Returns whether the store is known to promise linearizable reads. The MicroRaft store reads locally. */
+    boolean hasLinearizableReads() {
+        return this != KV && this != OWN;
     }
 
     /** Returns the number of writes that triggers log compaction, or 0 if the store compacts by size. */
@@ -152,10 +118,22 @@ enum Kind {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /**
-     * Creates a client for a member's store.
-     *
-     * @param member the zero-based member index
-     */
-    abstract Store store(Http http, int member);
+    /** Returns the value of {@code --node} that selects this kind, if there is one. */
+    Optional<String> nodeType() {
+        return switch (this) {
+            case KV -> Optional.of("microraft");
+            case OWN, ETCD -> Optional.empty();
+            default -> Optional.of(label().replace("kv-", ""));
+        };
+    }
+
+    /** @param member the zero-based member index */
+    URI clientUrl(int member) {
+        return URI.create(
+                "http://127.0.0.1:" + (this == ETCD ? 12_379 + 10_000 * member : 10 * portPrefix + 1 + member));
+    }
+
+    Store store(Http http, String member) {
+        return this == ETCD ? new EtcdStore(http, member) : new KvStore(http, member);
+    }
 }

@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.function.LongFunction;
 
@@ -69,10 +70,10 @@ final class OutageRun {
         try {
             breakAndRepair();
             exclusively(this::checkValues);
+            cluster.checkContainers();
         } catch (RuntimeException failure) {
             violations.add(Objects.toString(failure.getMessage(), failure.toString()));
         }
-        violations.addAll(0, cluster.crashes());
         return new Verdict(violations, toleratedLateWrites, suspicions, healthyAfter, fences);
     }
 
@@ -88,12 +89,12 @@ final class OutageRun {
 
         try (Overwrites overwrites = new Overwrites(outage.label(), history, survivor.store());
                 WriteLoad load = WriteLoad.start(overwrites.clients(serving), outage.isHeavy() ? HEAVY_PAUSE : PAUSE)) {
-            load.awaitMore(MIN_WRITES, TIMEOUT);
+            awaitWrites(load);
             overwrites.burstAround(() -> outage.fault().inject(cluster, victim), serving);
             long repairAt = System.nanoTime() + OUTAGE.toNanos();
             exclusively(() -> activity(victim, survivor, third));
             TimeUnit.NANOSECONDS.sleep(repairAt - System.nanoTime());
-            load.awaitMore(MIN_WRITES, TIMEOUT);
+            awaitWrites(load);
             fences = overwrites.fences();
             if (outage.targetsLeader() && fences == 0) {
                 suspicions.add("no write was abandoned, so the late-write check was not exercised");
@@ -116,7 +117,7 @@ final class OutageRun {
         return outage.fault().stopsNode(cluster.kind()) ? List.of(survivor, third) : cluster.members();
     }
 
-    private void activity(Member victim, Member survivor, Member third) {
+    private void activity(Member victim, Member survivor, Member third) throws InterruptedException {
         switch (outage.activity()) {
             case NOTHING -> {}
             case ADD_MEMBER -> cluster.addMember(survivor);
@@ -174,9 +175,21 @@ final class OutageRun {
                 : 0;
     }
 
-    private static long term(Member member) {
-        return Cluster.await("member " + member + " to report its term", TIMEOUT)
-                .until(member.store()::term, term -> true);
+    private long term(Member member) throws InterruptedException {
+        AtomicLong term = new AtomicLong();
+        cluster.await(
+                "member " + member + " to report its term",
+                TIMEOUT,
+                () -> term.set(member.store().term()));
+        return term.get();
+    }
+
+    private void awaitWrites(WriteLoad load) throws InterruptedException {
+        long target = load.acknowledged() + MIN_WRITES;
+        cluster.await(
+                "acknowledged writes",
+                TIMEOUT,
+                () -> Waits.require(load.acknowledged() >= target, () -> load.failed() + " writes have failed"));
     }
 
     /** Verifies the final values. Reads one key at a time because dumping a large store would stall the node. */
@@ -185,12 +198,15 @@ final class OutageRun {
         List<History.Violation> found = new ArrayList<>();
         for (String key : history.keys()) {
             Set<Optional<String>> values = new HashSet<>();
-            Cluster.await("replicas to agree on key " + key, TIMEOUT).until(() -> {
+            cluster.await("replicas to agree on key " + key, TIMEOUT, () -> {
                 values.clear();
                 for (Member member : cluster.members()) {
-                    values.add(member.store().get(key));
+                    values.add(member.store().get(key).value());
                 }
-                return values.size() == 1;
+                Waits.require(
+                        values.size() == 1,
+                        () -> "they have "
+                                + values.stream().map(Operation::describe).toList());
             });
             history.violation(key, values.iterator().next()).ifPresent(found::add);
         }

@@ -1,5 +1,7 @@
 package dev.rafthttp.chaos;
 
+import static org.awaitility.Awaitility.await;
+
 import dev.rafthttp.testkit.WriteLoad;
 import java.io.IOException;
 import java.time.Duration;
@@ -129,7 +131,8 @@ final class Overwrites implements AutoCloseable {
     public void close() {
         timer.shutdownNow();
         writers.shutdownNow();
-        Cluster.await("in-flight writes to finish", Duration.ofMinutes(1))
+        await("in-flight writes to finish")
+                .atMost(Duration.ofMinutes(1))
                 .until(() -> timer.isTerminated() && writers.isTerminated());
     }
 }

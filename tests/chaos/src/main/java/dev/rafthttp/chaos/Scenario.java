@@ -4,7 +4,6 @@ import java.io.PrintStream;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
-import org.awaitility.core.ConditionTimeoutException;
 
 /** A sequence of faults. */
 interface Scenario {
@@ -18,27 +17,36 @@ interface Scenario {
     /** Returns the number of steps. */
     int steps();
 
+    /** Returns the options that select only this scenario. */
+    default String options() {
+        return "--scenario " + label();
+    }
+
     /**
-     * Runs all steps. The cluster is healthy before and after each one.
+     * Runs the steps up to the first one with a finding. The cluster is healthy before and after each one. See {@link
+     * Step#run}.
      *
-     * @param name a unique prefix for the written keys
      * @param out receives one progress line per fault
-     * @throws ConditionTimeoutException if the cluster does not recover
      */
-    default Outcome run(Cluster cluster, String name, PrintStream out) throws InterruptedException {
+    default Outcome run(Cluster cluster, WriteCheck writes, boolean checksReads, PrintStream out)
+            throws InterruptedException {
         Outcome all = Outcome.NONE;
-        for (int number = 0; number < steps(); number++) {
+        for (int number = 0; number < steps() && all.isSafe(); number++) {
             Step step = step(cluster, number);
-            out.printf("  %s: ", step);
-            Outcome outcome = step.run(cluster, name + "-" + number);
+            Outcome outcome = step.run(cluster, label() + "-" + number, writes, checksReads);
             out.printf(
-                    "%d writes, %d lost, replicas %s, healthy after %.1f s, longest pause %.1f s%n",
+                    "  %s: %d writes, %d lost, %sreplicas %s, healthy after %.1f s, longest pause %.1f s%n",
+                    step,
                     outcome.acknowledged(),
                     outcome.lost(),
+                    checksReads ? outcome.reads() + " reads checked, " + outcome.stale() + " stale, " : "",
                     outcome.equal() ? "equal" : "DIFFERENT",
                     Table.seconds(outcome.healthyAfter()),
                     Table.seconds(outcome.longestPause()));
             all = all.and(outcome);
+        }
+        if (checksReads && all.reads() == 0) {
+            throw new TestFailure("no read succeeded, so none could be checked");
         }
         return all;
     }
@@ -92,6 +100,11 @@ interface Scenario {
             @Override
             public String label() {
                 return "random-" + seed;
+            }
+
+            @Override
+            public String options() {
+                return Scenario.super.options() + " --seed " + seed + " --faults " + faults;
             }
 
             @Override

@@ -1,28 +1,24 @@
 package dev.rafthttp.chaos;
 
-import dev.rafthttp.testkit.AcknowledgedWrites;
+import dev.rafthttp.chaos.WriteCheck.Replica;
 import dev.rafthttp.testkit.WriteLoad;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import org.awaitility.core.ConditionTimeoutException;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
-/**
- * Injects one fault into one member under write load, waits for recovery, and verifies the writes.
- *
- * @param fault the fault to inject
- * @param member the target member
- */
-record Step(Fault fault, Member member) {
+/** Injects one fault into one member under load, waits for recovery, and verifies the writes and reads. Single-use. */
+final class Step {
     private static final int CLIENTS_PER_MEMBER = 2;
 
-    /** Delay between a client's writes, which keeps the clients from saturating the CPU. */
+    /** Delay between a client's requests, which keeps the clients from saturating the CPU. */
     private static final Duration PAUSE = Duration.ofMillis(50);
 
-    /** Delay between a client's writes during recovery. It is longer, to leave CPU time for the restarting member. */
+    /** Delay between a client's requests during recovery. It is longer, to leave CPU time for the restarting member. */
     private static final Duration SLOW_PAUSE = Duration.ofMillis(200);
 
     /** Number of writes that must succeed before the fault, and again during it. */
@@ -37,56 +33,95 @@ record Step(Fault fault, Member member) {
      */
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(3);
 
+    private final Fault fault;
+    private final Member member;
+
+    /** When the fault was injected and healed, for the explanation of a failure. */
+    private final List<Operation> timeline = new ArrayList<>();
+
+    Step(Fault fault, Member member) {
+        this.fault = fault;
+        this.member = member;
+    }
+
     /**
      * Injects the fault, heals it, and verifies the result.
      *
      * @param name a unique prefix for the written keys
-     * @throws ConditionTimeoutException if the cluster accepts no writes during the fault or does not recover
+     * @param writes the writes of all steps on this cluster, each of which must still be present
+     * @param checksReads whether the store promises linearizable reads
+     * @throws TestFailure if the cluster accepts no writes during the fault or does not recover
      */
-    Outcome run(Cluster cluster, String name) throws InterruptedException {
-        AcknowledgedWrites acknowledged = new AcknowledgedWrites();
-        WriteLoad writers = WriteLoad.start(clients(cluster, name, acknowledged), PAUSE);
-        Duration healthyAfter;
-        try (writers) {
-            writers.awaitMore(MIN_WRITES, RECOVERY_TIMEOUT);
-            fault.inject(cluster, member);
-            if (fault.needsHealing()) {
-                Thread.sleep(MIN_FAULT_DURATION.toMillis());
-                writers.awaitMore(MIN_WRITES, RECOVERY_TIMEOUT);
-                fault.heal(cluster, member);
+    Outcome run(Cluster cluster, String name, WriteCheck writes, boolean checksReads) throws InterruptedException {
+        ReadCheck reads = new ReadCheck(name);
+        try {
+            WriteLoad writers = WriteLoad.start(clients(cluster, name, writes), PAUSE);
+            Duration healthyAfter;
+            try (writers;
+                    WriteLoad readers =
+                            WriteLoad.start(checksReads ? reads.clients(cluster.members()) : List.of(), PAUSE)) {
+                awaitWrites(cluster, writes, writers::acknowledged, MIN_WRITES);
+                record("injected", () -> fault.inject(cluster, member));
+                if (fault.needsHealing()) {
+                    Thread.sleep(MIN_FAULT_DURATION.toMillis());
+                    awaitWrites(cluster, writes, writers::acknowledged, MIN_WRITES);
+                    if (checksReads) {
+                        // Ask the faulty member for a write that it has certainly missed.
+                        awaitWrites(cluster, writes, reads::acknowledgedWrites, 1);
+                        reads.tryToReadLatest(member);
+                    }
+                    record("healed", () -> fault.heal(cluster, member));
+                }
+                writers.setPause(SLOW_PAUSE);
+                readers.setPause(SLOW_PAUSE);
+                healthyAfter = cluster.awaitHealthy(name, RECOVERY_TIMEOUT);
             }
-            writers.setPause(SLOW_PAUSE);
-            healthyAfter = cluster.awaitHealthy(name, RECOVERY_TIMEOUT);
+            List<Replica> replicas = cluster.awaitEqualReplicas(RECOVERY_TIMEOUT);
+            cluster.checkContainers();
+            List<Finding> lost = writes.lost(replicas);
+            Optional<Finding> difference = WriteCheck.difference(replicas);
+            return new Outcome(
+                    1,
+                    writers.acknowledged(),
+                    lost.size(),
+                    reads.checked(),
+                    reads.wrongReads(),
+                    difference.isEmpty(),
+                    healthyAfter,
+                    writers.longestGap(),
+                    Stream.concat(
+                                    lost.stream().findFirst().or(() -> difference).stream(),
+                                    reads.firstFinding().stream())
+                            .map(finding -> finding.with(timeline))
+                            .toList());
+        } catch (TestFailure e) {
+            String stale = reads.firstFinding().map(finding -> "\n" + finding).orElse("");
+            throw new TestFailure(new Finding(String.valueOf(e.getMessage()), timeline) + stale, e);
         }
-        Optional<Replica> agreed = cluster.awaitEqualReplicas(RECOVERY_TIMEOUT);
-        return new Outcome(
-                1,
-                acknowledged.size(),
-                writers.failed(),
-                lost(acknowledged, agreed),
-                agreed.isPresent(),
-                healthyAfter,
-                writers.longestGap());
     }
 
-    private static List<WriteLoad.Client> clients(Cluster cluster, String name, AcknowledgedWrites written) {
+    private void record(String action, Runnable task) {
+        Instant start = Instant.now();
+        task.run();
+        timeline.add(Operation.endingNow(start, "FAULT " + fault.label() + " of member " + member + " " + action));
+    }
+
+    private static void awaitWrites(Cluster cluster, WriteCheck writes, LongSupplier acknowledged, int count)
+            throws InterruptedException {
+        long target = acknowledged.getAsLong() + count;
+        cluster.await(
+                "acknowledged writes",
+                RECOVERY_TIMEOUT,
+                () -> Waits.require(acknowledged.getAsLong() >= target, writes::lastFailure));
+    }
+
+    private static List<WriteLoad.Client> clients(Cluster cluster, String name, WriteCheck writes) {
         List<WriteLoad.Client> clients = new ArrayList<>();
         for (Member through : cluster.members()) {
-            WriteLoad.Client client = number -> {
-                String key = name + "-" + number;
-                String value = "value " + number;
-                through.store().put(key, value);
-                written.add(key, value);
-            };
+            WriteLoad.Client client = number -> writes.write(through, name + "-" + number, "value " + number);
             clients.addAll(Collections.nCopies(CLIENTS_PER_MEMBER, client));
         }
         return clients;
-    }
-
-    /** Returns the number of lost acknowledged writes. If the replicas differ, all writes count as lost. */
-    static long lost(AcknowledgedWrites written, Optional<Replica> agreed) {
-        return written.missingFrom(agreed.map(Replica::entries).orElse(Map.of()))
-                .size();
     }
 
     @Override

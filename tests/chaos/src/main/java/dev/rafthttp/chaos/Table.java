@@ -11,24 +11,23 @@ final class Table {
 
     private final List<String> lines = new ArrayList<>();
     private final List<String> problems = new ArrayList<>();
+    private final List<String> advice = new ArrayList<>();
     private final List<String> late = new ArrayList<>();
     private final List<String> safety = new ArrayList<>();
 
     void add(Kind kind, Scenario scenario, Outcome outcome) {
-        lines.add("| %s | %s | %d | %,d | %d | %s | %.1f s | %.1f s |"
+        lines.add("| %s | %s | %d | %,d | %d | %s | %s | %.1f s | %.1f s |"
                 .formatted(
                         kind.label(),
                         scenario.label(),
                         outcome.faults(),
                         outcome.acknowledged(),
                         outcome.lost(),
+                        outcome.reads() == 0 ? "not checked" : "%d of %,d".formatted(outcome.stale(), outcome.reads()),
                         outcome.equal() ? "equal" : "DIFFERENT",
                         seconds(outcome.healthyAfter()),
                         seconds(outcome.longestPause())));
-        if (!outcome.isSafe()) {
-            problems.add(kind.label() + " " + scenario.label() + ": " + outcome.lost() + " acknowledged writes lost, "
-                    + "replicas " + (outcome.equal() ? "equal" : "different"));
-        }
+        outcome.findings().forEach(finding -> problems.add(kind.label() + " " + scenario.label() + ": " + finding));
         if (!outcome.recoveredInTime()) {
             late.add("%s %s: recovery took %.1f s (target: %d s)"
                     .formatted(
@@ -41,6 +40,10 @@ final class Table {
 
     /** Adds the safety checker's findings for all scenarios run on a cluster. */
     void add(Kind kind, SafetyLog found) {
+        if (kind == Kind.OWN && found.checkers() == 0) {
+            safety.add(kind.label() + ": Raft safety was not checked, because CHECK_SAFETY is false");
+            return;
+        }
         safety.add(kind.label() + ": " + found.violations().size() + " Raft safety violations");
         found.violations().forEach(line -> problems.add(kind.label() + ": " + line));
         if (!found.isComplete()) {
@@ -53,16 +56,29 @@ final class Table {
         problems.add(kind.label() + " " + description + ": " + failure.getMessage());
     }
 
+    /** Adds a line that helps to investigate the problems. */
+    void addAdvice(String line) {
+        advice.add(line);
+    }
+
+    int problems() {
+        return problems.size();
+    }
+
     void print(PrintStream out) {
         out.println();
-        out.println("| cluster | scenario | faults | writes acknowledged | lost | replicas | healthy after |"
-                + " longest pause |");
-        out.println("|---|---|---|---|---|---|---|---|");
-        lines.forEach(out::println);
-        out.println();
+        if (!lines.isEmpty()) {
+            out.println(
+                    "| cluster | scenario | faults | writes acknowledged | lost | stale reads | replicas | healthy after |"
+                            + " longest pause |");
+            out.println("|---|---|---|---|---|---|---|---|---|");
+            lines.forEach(out::println);
+            out.println();
+        }
         safety.forEach(out::println);
         late.forEach(description -> out.println("LATE: " + description));
         problems.forEach(problem -> out.println("PROBLEM: " + problem));
+        advice.forEach(out::println);
     }
 
     /**

@@ -9,11 +9,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -25,10 +27,14 @@ import org.yaml.snakeyaml.Yaml;
 class ComposeFilesIT {
     private static final Path ROOT = Checkout.root();
 
+    static Stream<Kind> builtIn() {
+        return Stream.of(Kind.values()).filter(kind -> kind != Kind.OWN);
+    }
+
     /** Returns each compose file paired with Debian's docker-compose 1.29 and with the current Compose plugin. */
     static Stream<Arguments> programsAndFiles() {
         return Stream.of("docker-compose", "docker compose")
-                .flatMap(program -> Stream.of(Kind.values()).map(kind -> Arguments.of(program, kind)));
+                .flatMap(program -> builtIn().map(kind -> Arguments.of(program, kind)));
     }
 
     @ParameterizedTest(name = "{0} {1}")
@@ -37,7 +43,8 @@ class ComposeFilesIT {
         List<Object> words = new ArrayList<>(List.of("env"));
         words.addAll(kind.environment());
         words.addAll(List.of(program.split(" ")));
-        words.addAll(List.of("--file", ROOT.resolve(kind.file()), "config"));
+        kind.files().forEach(file -> words.addAll(List.of("--file", ROOT.resolve(file))));
+        words.add("config");
 
         Command.Result result = Command.of(words).run();
 
@@ -64,7 +71,7 @@ class ComposeFilesIT {
 
     /** With Docker's containerd image store, parallel builds of one tag fail with "image already exists". */
     @ParameterizedTest
-    @EnumSource
+    @MethodSource("builtIn")
     void shouldBuildEachImageOnce(Kind kind) throws Exception {
         var services = parse(kind).get("services").values();
         Stream<Object> images = services.stream().map(service -> service.get("image"));
@@ -76,7 +83,27 @@ class ComposeFilesIT {
         assertThat(services).extracting("pull_policy").containsOnly("never");
     }
 
+    @Test
+    void shouldGiveUsersNodesNothingToRun() throws Exception {
+        assertThat(parse(Kind.OWN).get("services")).allSatisfy((name, service) -> {
+            if (name.startsWith("node-")) {
+                assertThat(service).doesNotContainKeys("image", "build", "entrypoint", "command");
+            }
+        });
+    }
+
+    /** Returns the kind's first file, with the services of the others merged into it. */
     private static Map<String, Map<String, Map<String, Object>>> parse(Kind kind) throws IOException {
-        return new Yaml().load(Files.readString(ROOT.resolve(kind.file()), StandardCharsets.UTF_8));
+        Map<String, Map<String, Map<String, Object>>> merged = new HashMap<>();
+        for (String name : kind.files()) {
+            Map<String, Map<String, Map<String, Object>>> file =
+                    new Yaml().load(Files.readString(ROOT.resolve(name), StandardCharsets.UTF_8));
+            file.forEach(merged::putIfAbsent);
+            file.get("services")
+                    .forEach((service, settings) -> merged.get("services")
+                            .computeIfAbsent(service, any -> new HashMap<>())
+                            .putAll(Map.copyOf(settings)));
+        }
+        return merged;
     }
 }

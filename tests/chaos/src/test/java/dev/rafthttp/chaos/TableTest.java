@@ -6,12 +6,13 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class TableTest {
     private static final Outcome GOOD =
-            new Outcome(1, 1_234, 5, 0, true, Duration.ofMillis(2_300), Duration.ofMillis(400));
+            new Outcome(1, 1_234, 0, 2_000, 0, true, Duration.ofMillis(2_300), Duration.ofMillis(400), List.of());
 
     private final Table table = new Table();
 
@@ -27,30 +28,27 @@ class TableTest {
 
         assertThat(table.isSuccessful()).isTrue();
         assertThat(printed())
-                .contains("| kv | kill-node | 1 | 1,234 | 0 | equal | 2.3 s | 0.4 s |")
+                .contains("| kv | kill-node | 1 | 1,234 | 0 | 0 of 2,000 | equal | 2.3 s | 0.4 s |")
                 .doesNotContain("PROBLEM");
     }
 
     @Test
-    void shouldReportLostWrites() {
-        table.add(
-                Kind.ETCD,
-                Scenario.rollingRestart(),
-                GOOD.and(new Outcome(1, 10, 0, 3, true, Duration.ZERO, Duration.ZERO)));
+    void shouldExplainFindingInOrderOfTime() {
+        Instant noon = Instant.parse("2027-01-02T12:00:00Z");
+        Finding finding = new Finding(
+                        "a write was lost", List.of(new Operation(noon.plusSeconds(1), noon.plusSeconds(2), "second")))
+                .with(List.of(new Operation(noon, noon.plusMillis(5), "first")));
+        Outcome failed = new Outcome(1, 10, 3, 0, 0, false, Duration.ZERO, Duration.ZERO, List.of(finding));
+
+        table.add(Kind.KV, Scenario.random(1, 10), failed.and(Outcome.NONE));
 
         assertThat(table.isSuccessful()).isFalse();
-        assertThat(printed()).contains("PROBLEM: etcd rolling-restart: 3 acknowledged writes lost, replicas equal");
-    }
-
-    @Test
-    void shouldReportDivergedReplicas() {
-        Outcome different = new Outcome(1, 10, 0, 0, false, Duration.ZERO, Duration.ZERO);
-        table.add(Kind.KV, Scenario.random(1, 10), GOOD.and(different).and(GOOD));
-
-        assertThat(table.isSuccessful()).isFalse();
-        assertThat(printed())
-                .contains("| DIFFERENT |")
-                .contains("PROBLEM: kv random-1: 0 acknowledged writes lost, replicas different");
+        assertThat(printed().lines())
+                .contains("| kv | random-1 | 1 | 10 | 3 | not checked | DIFFERENT | 0.0 s | 0.0 s |")
+                .endsWith(
+                        "PROBLEM: kv random-1: a write was lost",
+                        "  12:00:00.000 to 12:00:00.005  first",
+                        "  12:00:01.000 to 12:00:02.000  second");
     }
 
     @Test

@@ -10,8 +10,11 @@ import org.eclipse.jetty.util.Callback;
 
 /** Writes JSON responses in the same format as the sidecar. */
 final class Json {
-    private static final Gson GSON =
-            new GsonBuilder().disableHtmlEscaping().setPrettyPrinting().create();
+    private static final Gson GSON = new GsonBuilder()
+            .disableHtmlEscaping()
+            .serializeNulls()
+            .setPrettyPrinting()
+            .create();
 
     private Json() {}
 

@@ -9,7 +9,6 @@ import io.microraft.exception.IndeterminateStateException;
 import io.microraft.exception.NotLeaderException;
 import io.microraft.exception.RaftException;
 import java.net.URI;
-import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
@@ -34,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <p>{@code PUT} stores the request body as the value. It responds with 204 once the write is committed, 307 with the
  * leader's URL if this member is not the leader, or 503 if there is no leader or the outcome is unknown. {@code GET}
  * reads the local replica, which may be stale, and responds with 200 or 404. Without a key, it returns the whole
- * replica as JSON.
+ * replica as a JSON object, whose values are decoded as UTF-8.
  */
 final class KvHandler extends Handler.Abstract {
     private static final long COMMIT_TIMEOUT_SECONDS = 5;
@@ -123,13 +122,8 @@ final class KvHandler extends Handler.Abstract {
     }
 
     private static JsonObject json(Replica replica) {
-        JsonObject entries = new JsonObject();
-        replica.entries()
-                .forEach((key, value) ->
-                        entries.addProperty(key, Base64.getEncoder().encodeToString(value.toByteArray())));
         JsonObject json = new JsonObject();
-        json.addProperty("appliedIndex", replica.appliedIndex());
-        json.add("entries", entries);
+        replica.entries().forEach((key, value) -> json.addProperty(key, value.toStringUtf8()));
         return json;
     }
 

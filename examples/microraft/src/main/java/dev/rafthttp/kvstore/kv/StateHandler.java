@@ -51,9 +51,9 @@ final class StateHandler extends Handler.Abstract {
 
     private JsonObject json(Replica replica) {
         JsonObject json = new JsonObject();
-        json.addProperty("member", node.id().toString());
+        json.addProperty("id", node.id().toString());
         json.addProperty("name", name);
-        node.leader().ifPresent(leader -> json.addProperty("leader", leader.toString()));
+        json.addProperty("leader", node.leader().map(Object::toString).orElse(null));
         json.addProperty("term", node.term());
         json.addProperty("appliedIndex", replica.appliedIndex());
         json.addProperty("keys", replica.entries().size());

@@ -88,15 +88,14 @@ class KvServerIT {
             await().untilAsserted(() -> {
                 JsonObject status = json(member, "/status");
                 assertThat(status.keySet())
-                        .containsExactly("member", "name", "leader", "term", "appliedIndex", "keys", "digest");
+                        .containsExactly("id", "name", "leader", "term", "appliedIndex", "keys", "digest");
                 assertThat(status.get("leader").getAsString())
                         .isEqualTo(leaderNode().id().toString());
                 assertThat(status.get("keys").getAsInt()).isEqualTo(1);
                 assertThat(status.get("digest").getAsString())
                         .isEqualTo(json(leader(), "/status").get("digest").getAsString());
                 JsonObject all = json(member, KvServer.KEYS_PATH);
-                assertThat(all.get("appliedIndex").getAsLong()).isPositive();
-                assertThat(all.get("entries")).hasToString("{\"a/b c\":\"dmFsdWU=\"}");
+                assertThat(all).hasToString("{\"a/b c\":\"value\"}");
                 assertThat(json(member, "/healthz").get("ok").getAsBoolean()).isTrue();
                 assertThat(json(member, "/readyz").get("ok").getAsBoolean()).isTrue();
             });
@@ -127,7 +126,7 @@ class KvServerIT {
             assertThat(response.body()).contains("no leader is known");
         });
         assertThat(json(follower, "/healthz").get("ok").getAsBoolean()).isTrue();
-        assertThat(json(follower, "/status").has("leader")).isFalse();
+        assertThat(json(follower, "/status").get("leader").isJsonNull()).isTrue();
     }
 
     @Test
@@ -154,7 +153,7 @@ class KvServerIT {
 
         try {
             assertThat(json(url, "/status").get("keys").getAsInt()).isEqualTo(1);
-            assertThat(json(url, KvServer.KEYS_PATH).get("entries")).hasToString("{\"key\":\"dmFsdWU=\"}");
+            assertThat(json(url, KvServer.KEYS_PATH)).hasToString("{\"key\":\"value\"}");
             assertThat(get(url, "key").body()).isEqualTo("value");
         } finally {
             release.countDown();

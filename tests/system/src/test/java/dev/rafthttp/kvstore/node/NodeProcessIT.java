@@ -22,12 +22,10 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -265,22 +263,16 @@ class NodeProcessIT {
         for (String name : NAMES) {
             JsonObject status = json(get(name, "/status"));
             assertThat(status.get("name").getAsString()).isEqualTo(name);
-            assertThat(status.get("member").getAsString())
-                    .isEqualTo(node(name).id().toString());
+            assertThat(status.get("id").getAsString()).isEqualTo(node(name).id().toString());
             assertThat(status.get("digest").getAsString()).isEqualTo(replica.digest());
             assertThat(status.get("keys").getAsInt())
                     .isEqualTo(replica.entries().size());
             assertThat(status.get("leader").getAsString())
                     .isEqualTo(node(awaitLeader()).id().toString());
-            JsonObject entries = json(get(name, "/kv/")).getAsJsonObject("entries");
+            JsonObject entries = json(get(name, "/kv/"));
             assertThat(entries.size()).isEqualTo(replica.entries().size());
             for (String through : NAMES) {
-                assertThat(new String(
-                                Base64.getDecoder()
-                                        .decode(entries.get("through-" + through)
-                                                .getAsString()),
-                                StandardCharsets.UTF_8))
-                        .isEqualTo("value-" + through);
+                assertThat(entries.get("through-" + through).getAsString()).isEqualTo("value-" + through);
             }
         }
     }

@@ -1,0 +1,51 @@
+package dev.rafthttp.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.chaos.WriteCheck.Replica;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** Tests the detection of lost writes, which a correct cluster never triggers. */
+class WriteCheckTest {
+    @AutoClose
+    private final FakeNodes nodes = new FakeNodes();
+
+    private final WriteCheck check = new WriteCheck();
+
+    @Test
+    void shouldFindWritesThatAnyReplicaLacksOrHasChanged() throws Exception {
+        for (String key : List.of("kept", "missing", "changed")) {
+            check.write(nodes.members.get(2), key, "1");
+        }
+        Replica complete = Replica.read(nodes.members.get(0));
+        nodes.keys.remove("missing");
+        nodes.keys.put("changed", "2");
+        Replica damaged = Replica.read(nodes.members.get(1));
+
+        assertThat(check.lost(List.of(complete))).isEmpty();
+        assertThat(check.lost(List.of(complete, damaged)))
+                .hasSize(2)
+                .first()
+                .asString()
+                .containsSubsequence(
+                        "write of key missing was lost",
+                        "member c acknowledged PUT /kv/missing '1'",
+                        "member a listed '1'",
+                        "member b listed no value");
+    }
+
+    @Test
+    void shouldNameKeyInWhichReplicasDiffer() throws Exception {
+        Replica empty = Replica.read(nodes.members.get(0));
+        nodes.keys.put("abandoned", "1");
+        Replica other = Replica.read(nodes.members.get(1));
+
+        assertThat(WriteCheck.difference(List.of(other, other))).isEmpty();
+        assertThat(WriteCheck.difference(List.of(empty, other)))
+                .get()
+                .asString()
+                .startsWith("the replicas differ in key abandoned");
+    }
+}
