@@ -32,7 +32,10 @@ const (
 	minSuccesses = 50
 )
 
-var seed = flag.Int64("seed", 1, "determines the steps of the nemesis and the requests of the clients")
+var (
+	seed   = flag.Int64("seed", 1, "determines the steps of the nemesis and the requests of the clients")
+	rounds = flag.Int("rounds", 1, "how often the nemesis applies each step")
+)
 
 // With small limits, a short run reaches snapshots, split appends and flow control.
 var testTuning = tuning{tick: 20 * time.Millisecond, snapshotEvery: 30, maxMessageBytes: 512, maxInflightMessages: 8}
@@ -64,9 +67,10 @@ func TestLinearizableUnderNemesis(t *testing.T) {
 		clients.Go(func() { histories[id] = runClient(ctx, id, node, began) })
 	}
 	cluster.RunNemesis(sidecartest.Nemesis{
-		Seed:  *seed,
-		Kill:  func(name string) error { return nodes[name].kill() },
-		Start: func(name string) error { return nodes[name].start() },
+		Rounds: *rounds,
+		Seed:   *seed,
+		Kill:   func(name string) error { return nodes[name].kill() },
+		Start:  func(name string) error { return nodes[name].start() },
 	})
 	stopClients()
 	clients.Wait()

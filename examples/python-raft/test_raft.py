@@ -36,6 +36,7 @@ class RaftTest(unittest.TestCase):
         writer = asyncio.create_task(nodes.write())
         try:
             return await asyncio.to_thread(cluster.run_nemesis, seed=int(os.environ.get("SEED", 1)),
+                                           rounds=int(os.environ.get("ROUNDS", 1)),
                                            kill=on_loop(nodes.kill), start=on_loop(nodes.start))
         except AssertionError as failure:
             for _, task in nodes.running.values():

@@ -117,7 +117,7 @@ CASES = {
 }
 
 
-def run(name: str, seed: int) -> tuple[str, int] | None:
+def run(name: str, seed: int, rounds: int) -> tuple[str, int] | None:
     """Returns why the test failed and at which step, or None if it passed."""
     case = CASES[name]
     with tempfile.TemporaryDirectory() as directory:
@@ -127,7 +127,7 @@ def run(name: str, seed: int) -> tuple[str, int] | None:
             if source.count(correct) != 1:
                 raise ValueError(f"cannot plant {name}: {file} has {source.count(correct)} occurrences of {correct!r}")
             (copy / file).write_text(source.replace(correct, wrong))
-        environment = {"RAFTHTTP": str(ROOT / "bin/rafthttp"), **os.environ, "SEED": str(seed),
+        environment = {"RAFTHTTP": str(ROOT / "bin/rafthttp"), **os.environ, "SEED": str(seed), "ROUNDS": str(rounds),
                        "VARIANTS": case.variants, "JAVA_OPTS": f"-Djava.io.tmpdir={directory}",
                        "PYTHONPATH": os.pathsep.join(map(str, [ROOT / "clients/python/src", PYTHON_RAFT]))}
         test = subprocess.run([sys.executable, "-B", "-m", "unittest"], cwd=copy, env=environment,
@@ -148,7 +148,8 @@ def run(name: str, seed: int) -> tuple[str, int] | None:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("cases", nargs="*", metavar="CASE", help="default: all of " + ", ".join(CASES))
-    parser.add_argument("--seeds", type=int, default=3, help="default runs for each case")
+    parser.add_argument("--seeds", type=int, default=3, help="runs for each case")
+    parser.add_argument("--rounds", type=int, default=3, help="rounds in each run; the nemesis's default is 3")
     parser.add_argument("--jobs", type=int, default=2, help="concurrent runs")
     parser.add_argument("--require", type=int, default=0, help="runs that must find each bug")
     options = parser.parse_args()
@@ -156,7 +157,7 @@ def main() -> int:
         parser.error("unknown case " + ", ".join(sorted(unknown)))
     status, heading = 0, None
     with ThreadPoolExecutor(options.jobs) as pool:
-        runs = {name: [pool.submit(run, name, seed + 1) for seed in range(options.seeds)]
+        runs = {name: [pool.submit(run, name, seed + 1, options.rounds) for seed in range(options.seeds)]
                 for name in options.cases or CASES}
         for name, results in runs.items():
             case = CASES[name]

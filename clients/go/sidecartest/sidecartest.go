@@ -40,10 +40,13 @@ type Member struct {
 // A Rule is a fault rule, such as Rule{"action": "drop", "from": "a", "types": []string{"MsgApp"}}.
 type Rule map[string]any
 
-// Nemesis configures [Cluster.RunNemesis]. The zero value runs every step that needs no restart once, with a random
-// seed.
+// Nemesis configures [Cluster.RunNemesis]. The zero value runs three rounds of the steps that need no restart, with a
+// random seed. Set at most one of Rounds, Steps and StepNames.
 type Nemesis struct {
-	// Steps is the number of steps, which the seed chooses. The default is every available step once.
+	// Rounds is how often every available step is applied. The default is 3.
+	Rounds int
+
+	// Steps is a number of steps to run instead, which the seed chooses.
 	Steps int
 
 	// StepNames lists the steps to run instead, such as "isolated-leader".
@@ -161,6 +164,9 @@ func (c *Cluster) RunNemesis(n Nemesis) {
 		options["steps"] = n.StepNames
 	case n.Steps != 0:
 		options["steps"] = n.Steps
+	}
+	if n.Rounds != 0 {
+		options["rounds"] = n.Rounds
 	}
 	if n.Seed != 0 {
 		options["seed"] = n.Seed

@@ -60,7 +60,9 @@ pub struct Member {
 /// Configures [`Cluster::run_nemesis`].
 #[derive(Clone, Copy, Debug)]
 pub struct Nemesis<'a> {
-    /// The number of steps. The default is every available step once.
+    /// How often every available step is applied. The default is 3. It excludes `steps` and `step_names`.
+    pub rounds: Option<u32>,
+    /// A number of steps to run instead, which the seed chooses.
     pub steps: Option<u32>,
     /// The steps to run, such as `&["isolated-leader"]`. Unless it is empty, it overrides `steps`.
     pub step_names: &'a [&'a str],
@@ -78,6 +80,9 @@ impl Nemesis<'_> {
         } else if let Some(steps) = self.steps {
             options["steps"] = steps.into();
         }
+        if let Some(rounds) = self.rounds {
+            options["rounds"] = rounds.into();
+        }
         if let Some(seed) = self.seed {
             options["seed"] = seed.into();
         }
@@ -87,7 +92,7 @@ impl Nemesis<'_> {
 
 impl Default for Nemesis<'_> {
     fn default() -> Self {
-        Nemesis { steps: None, step_names: &[], seed: None, timeout: Duration::from_secs(60) }
+        Nemesis { rounds: None, steps: None, step_names: &[], seed: None, timeout: Duration::from_secs(60) }
     }
 }
 

@@ -47,6 +47,7 @@ class RaftTest(unittest.TestCase):
         writer = asyncio.create_task(write())
         try:
             return await asyncio.to_thread(cluster.run_nemesis, seed=int(os.environ.get("SEED", 1)),
+                                           rounds=int(os.environ.get("ROUNDS", 1)),
                                            kill=on_loop(kill), start=on_loop(start))
         except AssertionError as failure:
             for node in nodes.values():

@@ -71,12 +71,13 @@ class Cluster:
         self._applied.add({"member": name, "index": index, "digest": digest})
 
     def run_nemesis(self, steps: int | Sequence[str] | None = None, seed: int | None = None,
-                    timeout_seconds: float = 60, *, kill: Callable[[str], object] | None = None,
-                    start: Callable[[str], object] | None = None) -> str:
+                    timeout_seconds: float = 60, *, rounds: int | None = None,
+                    kill: Callable[[str], object] | None = None, start: Callable[[str], object] | None = None) -> str:
         """Aims faults at the leader and its followers, and returns a report. Write to every member meanwhile.
 
-        `steps` is a number of steps, or their names, such as `["isolated-leader"]`. By default, every available step is
-        applied once. The seed, which is random by default, fixes the steps but not their timing.
+        Every available step is applied once in each round, of which there are three unless `rounds` is given. Instead,
+        `steps` may give a number of steps, or their names, such as `["isolated-leader"]`. The seed, which is random by
+        default, fixes the steps but not their timing.
 
         With `kill` and `start`, the nemesis also restarts nodes. It calls them on this thread, with a member's name.
         `kill` must stop the node without a flush or a leadership transfer, and close its client. `start` must start it
@@ -90,7 +91,7 @@ class Cluster:
             raise ValueError("cannot restart nodes without both kill and start")
         if any(map(inspect.iscoroutinefunction, actions.values())):
             raise TypeError("kill and start must block until they are done; use asyncio.run_coroutine_threadsafe")
-        options = {"steps": steps, "seed": seed, "timeout": f"{round(timeout_seconds * 1000)}ms",
+        options = {"rounds": rounds, "steps": steps, "seed": seed, "timeout": f"{round(timeout_seconds * 1000)}ms",
                    "restarts": bool(actions)}
         response = self._process.request(
             "POST", "/v1/nemesis", {name: value for name, value in options.items() if value is not None})

@@ -106,9 +106,9 @@ public abstract sealed class RaftNetwork permits RaftCluster, RaftRelay {
 
     /**
      * Runs the nemesis, which aims faults at the leader and its followers, and heals the network after each step. Write
-     * to the members meanwhile. Every available step is applied once; {@link #SEED} determines their order, but not
-     * their timing. All other faults are cleared. The seed, the path of the trace and each step are printed to {@code
-     * System.err} as the run proceeds.
+     * to the members meanwhile. Every available step is applied once in each of three rounds; {@link #SEED} determines
+     * their order, but not their timing. All other faults are cleared. The seed, the path of the trace and each step
+     * are printed to {@code System.err} as the run proceeds.
      *
      * @return a description of the steps
      * @throws AssertionError on a safety violation, an {@linkplain #expectStop unexpected stop}, if Raft does not
@@ -116,7 +116,12 @@ public abstract sealed class RaftNetwork permits RaftCluster, RaftRelay {
      *     steps, the seed and the paths of a trace and a diagram
      */
     public String runNemesis() throws InterruptedException {
-        return runNemesis(availableSteps().size());
+        return runNemesisRounds(NemesisOptions.DEFAULT_ROUNDS);
+    }
+
+    /** Like {@link #runNemesis()}, but with a number of rounds, from 1 to 500. */
+    public String runNemesisRounds(int rounds) throws InterruptedException {
+        return run(NemesisOptions.rounds(seed, availableSteps(), rounds, timeout));
     }
 
     /** Like {@link #runNemesis()}, but with a number of steps, from 1 to 10,000. */

@@ -114,12 +114,13 @@ final class Candidacy {
                 .orElseGet(() -> matchedBy(2));
     }
 
-    /** Returns the highest index that so many members may have, counting the leader. There must be at least two. */
-    long matchedBy(int members) {
-        return followers.values().stream()
-                .map(follower -> follower.matchIndex)
+    /** Returns the highest index that so many voters may have, counting the leader. There must be at least two. */
+    long matchedBy(int voters) {
+        return followers.entrySet().stream()
+                .filter(each -> each.getKey().mayBeVoter())
+                .map(each -> each.getValue().matchIndex)
                 .sorted(Comparator.reverseOrder())
-                .skip(members - 2L)
+                .skip(voters - 2L)
                 .findFirst()
                 .orElse(0L);
     }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * wrote its {@linkplain Candidacy#base base}. Following that chain yields the term of every index.
  */
 final class Elections {
-    /** A run of the nemesis has about a hundred terms, and the rules mostly need the last few. */
+    /** A round of the nemesis has about a hundred terms, and the rules mostly need the last few. */
     static final int MAX_TERMS = 256;
 
     private final NavigableMap<Long, Election> terms = new TreeMap<>();

@@ -19,6 +19,9 @@ final class EntryChecksum extends ByteOutput {
 
     private static final int[] NONE = {};
 
+    /** The checksum of a normal entry without data. */
+    static final int EMPTY = new EntryChecksum().of(Entry.getDefaultInstance());
+
     private final CRC32C crc = new CRC32C();
 
     private EntryChecksum() {}

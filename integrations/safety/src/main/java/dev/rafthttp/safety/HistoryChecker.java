@@ -145,11 +145,12 @@ public final class HistoryChecker {
 
     /**
      * Records whom a member now regards as voters and as learners. This is optional. It serves to notice changes, and
-     * keeps a learner that responds to vote requests from being counted as a voter.
+     * keeps a learner's votes and replicas from being counted.
      */
     public synchronized void statedMembership(MemberId member, Set<MemberId> voters, Set<MemberId> learners) {
         for (MemberHistory each : members.values()) {
             each.isLearner |= learners.contains(each.id);
+            each.isDeclaredVoter |= voters.contains(each.id) && !each.id.equals(member);
         }
         MemberHistory history = members.get(member);
         if (history != null) {

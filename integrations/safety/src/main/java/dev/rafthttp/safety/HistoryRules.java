@@ -370,7 +370,8 @@ final class HistoryRules {
                     leader.request == null
                             ? seen.toObservation("sender has requested no vote in this term")
                             : leader.request.seen().toObservation("sender requests votes"),
-                    seen.toObservation("sender acts as leader, with votes only from " + voters));
+                    seen.toObservation("sender acts as leader, with votes only from " + voters
+                            + "; if its log removes a voter, " + SafetyChecker.seeGuide("Membership changes")));
         }
     }
 
@@ -495,17 +496,19 @@ final class HistoryRules {
         } else if (seen.type() == MessageType.MsgAppResp
                 // A snapshot's index may only confirm one of its chunks.
                 && response.getIndex() > from.snapshotIndex
-                && appends.promises(seen.term(), response.getIndex())) {
-            promised(leader, from, acknowledgement, append);
+                && appends.claimsMatch(seen.term(), response.getIndex())) {
+            checkConsistency(leader, from, acknowledgement, append);
+            if (appends.promises(response.getIndex())) {
+                promised(leader, from, acknowledgement);
+            }
         }
     }
 
-    /** Checks a new {@linkplain ReceivedAppends promise}. No other response is evidence against its sender. */
-    private void promised(Candidacy leader, MemberHistory from, Acknowledgement promise, Seen append) {
+    /** Checks a new {@linkplain ReceivedAppends promise}. No other response proves what its sender has stored. */
+    private void promised(Candidacy leader, MemberHistory from, Acknowledgement promise) {
         checkDurableTerm(from, promise.seen());
         from.recordStoredTerm(promise.seen());
         checkCurrentLeader(leader, from, promise);
-        checkConsistency(leader, from, promise, append);
         Follower follower = leader.follower(from);
         if (follower.acknowledged != null && !follower.hasSettledVotes) {
             // It has completed two later writes, so it has ignored those requests.

@@ -25,6 +25,9 @@ final class MemberHistory {
     /** Whether any member has ever declared it a learner. */
     boolean isLearner;
 
+    /** Whether another member has ever declared it a voter. A node that omits itself appears as a voter. */
+    boolean isDeclaredVoter;
+
     @Nullable Set<MemberId> statedVoters;
 
     /** The first term that it cannot have won before the history began. */
@@ -67,6 +70,14 @@ final class MemberHistory {
         return Stream.concat(Stream.of(this), electorate.stream().filter(each -> each.hasVoted && !each.isLearner))
                 .distinct()
                 .toList();
+    }
+
+    /**
+     * Returns whether a leader may count its replica. A promotion may be declared after it has taken effect, but until
+     * then the new majority still contains a {@linkplain #commitQuorum quorum} of the old voters.
+     */
+    boolean mayBeVoter() {
+        return !isLearner || isDeclaredVoter;
     }
 
     int electionQuorum() {

@@ -15,7 +15,8 @@ import java.util.TreeMap;
  *   <li>The response to a request of an earlier term, which may state the follower's term after a slow write.
  * </ul>
  *
- * A response is a promise only if it can be neither. This assumes at most one response for each request.
+ * A response is a promise only if it can be neither. This assumes at most one response for each request. The first kind
+ * still claims that the logs match.
  */
 final class ReceivedAppends {
 
@@ -26,6 +27,9 @@ final class ReceivedAppends {
 
     /** The highest index in a request of the latest term. */
     private long lastIndex;
+
+    /** The highest index in a request of an earlier term. */
+    private long earlierIndex;
 
     /** A response up to this index promises nothing new, or may be to a request that is not remembered. */
     private long ambiguousIndex;
@@ -45,11 +49,11 @@ final class ReceivedAppends {
     /** @param index the request's last entry, or its previous entry if it has none */
     void add(Seen request, long index, boolean hasEntries) {
         if (request.term() < latest.term()) {
-            ignoreUpTo(index);
+            earlierIndex = Math.max(earlierIndex, index);
             return;
         }
         if (request.term() > latest.term()) {
-            ignoreUpTo(lastIndex);
+            earlierIndex = Math.max(earlierIndex, lastIndex);
         }
         latest = request;
         lastIndex = Math.max(lastIndex, index);
@@ -61,12 +65,18 @@ final class ReceivedAppends {
         }
     }
 
+    /** Returns whether a successful response can only be to a request of the term that it states. */
+    boolean claimsMatch(long term, long index) {
+        return term == latest.term() && index > earlierIndex;
+    }
+
     /**
-     * Records a successful response, and returns whether it is a new promise. Once there are more responses with an
-     * index than requests without entries, one of them has followed a write, in whichever order they left.
+     * Records a response that {@linkplain #claimsMatch claims a match}, and returns whether it is a new promise. Once
+     * there are more responses with an index than requests without entries, one of them has followed a write, in
+     * whichever order they left.
      */
-    boolean promises(long term, long index) {
-        if (term != latest.term() || index <= ambiguousIndex) {
+    boolean promises(long index) {
+        if (index <= ambiguousIndex) {
             return false;
         }
         if (unanswered.containsKey(index)) {

@@ -156,6 +156,11 @@ public final class SafetyChecker {
         }
     }
 
+    /** Refers to a section that states an assumption, and the remedy if it does not hold. */
+    static String seeGuide(String section) {
+        return "see \"" + section + "\" in docs/guides/safety-checker.md";
+    }
+
     /** Returns whether the sender has marked a message as {@linkplain SafetyChecker unchecked}. */
     public static boolean isUnchecked(Message message) {
         return message.getContext().endsWith(UNCHECKED);

@@ -227,8 +227,8 @@ final class SharedLog {
                     known,
                     entry,
                     "conflicting contents for entry " + entry.index() + " in term " + entry.term(),
-                    "entry has checksum " + Integer.toHexString(checksum),
-                    "entry has checksum " + Integer.toHexString(entry.checksum()));
+                    describeContents(checksum),
+                    describeContents(entry.checksum()));
         }
         long previousTerm = known.previousTerm;
         if (previousTerm == UNKNOWN) {
@@ -249,6 +249,12 @@ final class SharedLog {
         } else if (previousTerm != known.previousTerm) {
             setOrigin(segment, at, new Origin(known.leader, known.term, previousTerm, known.seen));
         }
+    }
+
+    private static String describeContents(int checksum) {
+        return checksum == EntryChecksum.EMPTY
+                ? "entry has no data; if the recipient is a witness, " + SafetyChecker.seeGuide("Witnesses")
+                : "entry has checksum " + Integer.toHexString(checksum);
     }
 
     /** Checks an entry whose term differs from that of the known entry. */

@@ -142,6 +142,31 @@ class HistoryCheckerTest {
     }
 
     @Test
+    void shouldReferToMembershipChangesWhenLeaderLacksVotes() {
+        voters = List.of(A, B, C, D);
+        showVoters(D);
+        elect(B, 3, at(3, 2), C);
+
+        send(message(MsgHeartbeat, B, C, 3));
+
+        assertViolated(ELECTION_QUORUM, "2 of the 3 votes");
+        assertThat(violations.get(0).second().toString()).contains("\"Membership changes\" in docs/guides/");
+    }
+
+    @Test
+    void shouldAcceptSmallerQuorumWhenLeaderHasStatedUnsentRemoval() {
+        voters = List.of(A, B, C, D);
+        showVoters(D);
+        campaign(B, 3, at(3, 2));
+        checker.statedMembership(new MemberId(B), ids(A, B, C), ids());
+        elect(B, 4, at(3, 2), C);
+
+        send(message(MsgHeartbeat, B, C, 4));
+
+        assertThat(violations).isEmpty();
+    }
+
+    @Test
     void shouldWithholdOnlyVoteThatMayRespondToEarlierTerm() {
         campaign(A, 3, at(3, 2), C);
         campaign(B, 4, at(3, 2), C);
@@ -204,6 +229,29 @@ class HistoryCheckerTest {
 
         assertViolated(COMMIT_QUORUM, "a committed entry 3, which no majority has acknowledged");
         assertThat(violations.get(0).first().says()).isEqualTo("a majority has entry 2, but no later one");
+    }
+
+    @Test
+    void shouldReportCommitThatNeedsLearnersReplica() {
+        checker.statedMembership(new MemberId(A), ids(A, B, C), ids(D));
+        checker.statedMembership(new MemberId(D), ids(A, B, C, D), ids());
+        replicate(append(A, D, 2, at(1, 1), 2, 2));
+
+        announce(A, 2, 3);
+
+        assertViolated(COMMIT_QUORUM, "committed entry 3, which no majority has acknowledged");
+    }
+
+    @Test
+    void shouldCountReplicasOfPromotedLearners() {
+        checker.statedMembership(new MemberId(A), ids(A, B, C), ids(D, E));
+        checker.statedMembership(new MemberId(A), ids(A, B, C, D), ids(E));
+        replicate(append(A, D, 2, at(1, 1), 2, 2));
+        replicate(append(A, E, 2, at(1, 1), 2, 2));
+
+        announce(A, 2, 3);
+
+        assertLegal(COMMIT_QUORUM);
     }
 
     @Test
@@ -460,10 +508,26 @@ class HistoryCheckerTest {
     }
 
     @Test
-    void shouldAcceptUncheckedSuccessOfEmptyAppend() {
-        deliver(append(A, C, 2, at(3, 2)));
+    void shouldReportFollowerThatAcceptsEmptyAppendBeyondItsLog() {
+        replicate(append(A, C, 2, at(3, 2)));
 
-        send(ack(C, A, 2, 3));
+        assertViolated(CONSISTENCY_CHECK, "c acknowledged entry 3, but never received entry 2 of term 2");
+    }
+
+    @Test
+    void shouldAcceptEmptyAppendThatMatches() {
+        replicate(append(A, B, 2, at(3, 2)));
+
+        assertLegal(CONSISTENCY_CHECK);
+    }
+
+    @Test
+    void shouldAcceptResponseThatMayBeToEmptyAppendOfEarlierTerm() {
+        deliver(append(A, B, 2, at(3, 2)));
+        elect(A, 3, at(1, 1), C);
+        deliver(append(A, B, 3, at(1, 1), 3));
+
+        send(ack(B, A, 3, 3));
 
         assertThat(violations).isEmpty();
     }

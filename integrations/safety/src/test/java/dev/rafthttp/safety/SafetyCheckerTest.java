@@ -152,6 +152,17 @@ class SafetyCheckerTest {
     }
 
     @Test
+    void shouldReferToWitnessesOnlyForEntryWithoutData() {
+        saw(append(A, B, 2, 0, 0, entry(1, 2, "x")));
+        saw(append(A, C, 2, 0, 0, entry(1, 2, "")));
+
+        assertThat(violations).singleElement().satisfies(violation -> {
+            assertThat(violation.first().toString()).doesNotContain("Witnesses");
+            assertThat(violation.second().toString()).contains("no data", "\"Witnesses\" in docs/guides/");
+        });
+    }
+
+    @Test
     void shouldDetectDifferentEntryTypeAtSameIndexAndTerm() {
         saw(append(A, B, 2, 0, 0, entry(1, 2, "x")));
         saw(append(

@@ -218,7 +218,8 @@ final class ClusterView {
             leader.rejecting.merge(from, message.getTerm(), Math::max);
             return;
         }
-        if (message.getType() == MessageType.MsgAppResp) {
+        // Some followers acknowledge entries only in their responses to heartbeats.
+        if (message.getType() == MessageType.MsgAppResp || message.getIndex() > leader.matched.getOrDefault(from, 0L)) {
             leader.matched.merge(from, message.getIndex(), Math::max);
             leader.rejecting.remove(from);
         }

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.ThreadLocalRandom;
@@ -25,6 +26,10 @@ public record NemesisOptions(long seed, List<Step> steps, Duration timeout) {
     /** Many election timeouts, and enough for hashicorp/raft's backoff of 10 s after failed appends. */
     public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
 
+    /** Most misses of a single round are situations that its timing did not bring about. */
+    public static final int DEFAULT_ROUNDS = 3;
+
+    private static final int MAX_ROUNDS = 500;
     private static final int MAX_STEPS = 10_000;
     private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
 
@@ -47,6 +52,19 @@ public record NemesisOptions(long seed, List<Step> steps, Duration timeout) {
         return timeout.compareTo(Duration.ZERO) > 0 && timeout.compareTo(MAX_TIMEOUT) <= 0;
     }
 
+    /**
+     * Applies every available step once in each round, in an order that the seed chooses.
+     *
+     * @throws IllegalArgumentException if the number of rounds is not from 1 to 500
+     */
+    public static NemesisOptions rounds(long seed, List<Step> available, int rounds, Duration timeout) {
+        if (rounds < 1 || rounds > MAX_ROUNDS) {
+            throw new IllegalArgumentException(
+                    "invalid number of rounds " + rounds + ": must be from 1 to " + MAX_ROUNDS);
+        }
+        return shuffled(seed, available, rounds * available.size(), timeout);
+    }
+
     /** Lets the seed choose the steps. Every available step is used once before any is repeated. */
     public static NemesisOptions shuffled(long seed, List<Step> available, int count, Duration timeout) {
         checkCount(count);
@@ -62,13 +80,13 @@ public record NemesisOptions(long seed, List<Step> steps, Duration timeout) {
     }
 
     /**
-     * Parses the body of {@code POST /v1/nemesis}. Without a seed, a short random one is used. Without steps, each
-     * available one is used once.
+     * Parses the body of {@code POST /v1/nemesis}. Without a seed, a short random one is used. Without rounds or
+     * steps, the run has {@link #DEFAULT_ROUNDS}.
      *
      * @throws IllegalArgumentException if the body is invalid; the message lists all errors
      */
     public static NemesisOptions parse(JsonObject json, List<Step> available) {
-        JsonFields fields = new JsonFields(json).only("seed", "steps", "timeout", "restarts");
+        JsonFields fields = new JsonFields(json).only("seed", "rounds", "steps", "timeout", "restarts");
         long seed = fields.optional("seed", "an integer", Long::valueOf)
                 .orElseGet(() -> ThreadLocalRandom.current().nextLong(1, 1_000_000));
         Duration timeout = fields.optional(
@@ -76,17 +94,28 @@ public record NemesisOptions(long seed, List<Step> steps, Duration timeout) {
                         "a positive duration of at most 1h, such as 30s",
                         checked(Durations::parse, NemesisOptions::isValid))
                 .orElse(DEFAULT_TIMEOUT);
+        if (!fields.has("steps")) {
+            int rounds = fields.optional(
+                            "rounds",
+                            "an integer from 1 to " + MAX_ROUNDS,
+                            checked(Integer::valueOf, count -> count >= 1 && count <= MAX_ROUNDS))
+                    .orElse(DEFAULT_ROUNDS);
+            fields.validate();
+            return rounds(seed, available, rounds, timeout);
+        }
+        if (fields.has("rounds")) {
+            fields.reject("rounds", "either rounds or steps");
+        }
         if (json.get("steps") instanceof JsonArray) {
             List<Step> steps = fields.oneOrList("steps", "the name of a step", Step::ofLabel);
             fields.validate();
             return new NemesisOptions(seed, steps, timeout);
         }
-        int count = fields.optional(
-                        "steps",
-                        "an integer from 1 to " + MAX_STEPS + ", or a list of names",
-                        checked(Integer::valueOf, steps -> steps >= 1 && steps <= MAX_STEPS))
-                .orElse(available.size());
+        Optional<Integer> count = fields.required(
+                "steps",
+                "an integer from 1 to " + MAX_STEPS + ", or a list of names",
+                checked(Integer::valueOf, steps -> steps >= 1 && steps <= MAX_STEPS));
         fields.validate();
-        return shuffled(seed, available, count, timeout);
+        return shuffled(seed, available, count.orElseThrow(), timeout);
     }
 }

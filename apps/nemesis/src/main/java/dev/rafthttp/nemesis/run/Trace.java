@@ -36,7 +36,7 @@ import java.util.Queue;
 /** The most recent events, faults and steps, kept in memory so that a run that passes leaves no file. Thread-safe. */
 final class Trace {
     /** Outside the memory budget. It holds a default run at 100 writes a second, and is written in a few seconds. */
-    private static final long MAX_BYTES = Math.min(48 << 20, MemoryBudget.HEAP_BYTES / 8);
+    private static final long MAX_BYTES = Math.min(144 << 20, MemoryBudget.HEAP_BYTES / 8);
 
     /** The heap size of an item, its record, its route and its slot in the queue. */
     private static final int ITEM_BYTES = 112;

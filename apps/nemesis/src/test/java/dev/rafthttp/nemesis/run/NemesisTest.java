@@ -55,7 +55,9 @@ class NemesisTest {
 
         Verdict verdict = cluster.nemesis.run(
                 NemesisOptions.parse(
-                        JsonParser.parseString("{seed: " + seed + "}").getAsJsonObject(), all),
+                        JsonParser.parseString("{rounds: 1, seed: " + seed + "}")
+                                .getAsJsonObject(),
+                        all),
                 cluster.names,
                 Optional.of(control));
 
@@ -385,6 +387,33 @@ class NemesisTest {
         assertPasses(run(Step.UNRELIABLE_NETWORK));
 
         assertThat(cluster.proposals).hasSizeBetween(30, 99).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void shouldPassWhenOnlyResponsesToHeartbeatsAcknowledgeEntries() {
+        cluster.alteration = message ->
+                message.getType() == MessageType.MsgAppResp ? message.setType(MessageType.MsgHeartbeatResp) : message;
+
+        assertPasses(run(Step.ISOLATED_LEADER, LAGGING_FOLLOWER));
+    }
+
+    @Test
+    void shouldApplyEveryStepInEachOfThreeDifferentRoundsByDefault() {
+        int size = Step.values().length;
+        List<Step> steps = parse("{seed: 1}").steps();
+
+        assertThat(steps).hasSize(3 * size);
+        assertThat(List.of(steps.subList(0, size), steps.subList(size, 2 * size), steps.subList(2 * size, 3 * size)))
+                .doesNotHaveDuplicates()
+                .allSatisfy(round -> assertThat(round).containsExactlyInAnyOrder(Step.values()));
+        assertThat(parse("{seed: 1, rounds: 1}").steps()).isEqualTo(steps.subList(0, size));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"{rounds: 0}", "{rounds: 501}", "{rounds: 2, steps: 5}", "{rounds: 2, steps: [split-vote]}"})
+    void shouldRejectInvalidRounds(String json) {
+        assertThatIllegalArgumentException().isThrownBy(() -> parse(json)).withMessageContaining("invalid rounds");
     }
 
     @Test

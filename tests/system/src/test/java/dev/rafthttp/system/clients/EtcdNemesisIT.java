@@ -55,7 +55,7 @@ class EtcdNemesisIT {
         try {
             var writes = writer.scheduleWithFixedDelay(() -> members.forEach(write), 0, 100, MILLISECONDS);
 
-            System.out.println(relay.runNemesis());
+            System.out.println(relay.runNemesisRounds(1));
 
             assertThat(writes.isDone()).as("the writer has failed").isFalse();
         } finally {

@@ -41,6 +41,7 @@ class PythonRaftIT extends RaftStoreChecks {
                 .python(
                         Checkout.resolve("tests/planted-bugs/measure.py"),
                         "--seeds=3",
+                        "--rounds=1",
                         "--require=1",
                         "python/figure-8",
                         "python/lost-vote",

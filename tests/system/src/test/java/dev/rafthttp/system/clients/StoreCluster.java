@@ -37,7 +37,7 @@ record StoreCluster(List<RaftMember> members) implements FaultMatrix.Cluster {
             }
             cluster.enableRestarts(name -> byName.get(name).killNode(), start);
             try (Writers writers = new Writers(members)) {
-                String report = cluster.runNemesis();
+                String report = cluster.runNemesisRounds(1);
                 System.out.println("nemesis with " + program.getFileName() + ": " + writers + "; " + report);
             }
         }
