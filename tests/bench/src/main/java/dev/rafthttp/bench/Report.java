@@ -1,7 +1,11 @@
 package dev.rafthttp.bench;
 
+import dev.rafthttp.bench.report.Summary;
 import static dev.rafthttp.bench.report.Chart.Better.HIGHER;
 import static dev.rafthttp.bench.report.Chart.Better.LOWER;
+import static dev.rafthttp.bench.report.Chart.Kind.ALTERNATIVE;
+import static dev.rafthttp.bench.report.Chart.Kind.BASELINE;
+import static dev.rafthttp.bench.report.Chart.Kind.OURS;
 
 import dev.rafthttp.bench.compare.Comparison;
 import dev.rafthttp.bench.compare.Program;
@@ -37,7 +41,7 @@ import picocli.CommandLine.Spec;
 /** Runs all benchmarks and generates the benchmark page. */
 @Command(
         name = "report",
-        description = "Run all benchmarks (about 30 minutes) and write docs/design/benchmarks.md.",
+        description = "Run all benchmarks (about 30 minutes) and write docs/design/benchmarks.md and the README's table.",
         mixinStandardHelpOptions = true)
 final class Report implements Callable<Integer> {
     private static final List<String> PEERS = List.of(
@@ -51,13 +55,9 @@ final class Report implements Callable<Integer> {
             "go-executor",
             "go-executor-proposals",
             "no-compression");
-    private static final List<String> LARGE_HEAP = List.of("-Xmx2g", "-XX:+UseParallelGC");
 
-    /**
-     * JVM options for the memory benchmark. The heap limit is low because a JVM tends to use all the heap that it is
-     * allowed.
-     */
-    private static final List<String> SMALL_HEAP = List.of("-Xmx64m", "-XX:+UseSerialGC");
+    /** One heap for speed and for memory. A JVM tends to use all the heap that it is allowed, so it is a small one. */
+    private static final List<String> JAVA_OPTIONS = List.of("-Xmx128m", "-XX:+UseSerialGC");
 
     private static final int WRITERS = 64;
 
@@ -87,18 +87,21 @@ final class Report implements Callable<Integer> {
         String commit = Checkout.commit();
         // Run this first, because it fails without root.
         String wan = Wan.measure(rounds, quick, err);
-        Runner runner = new Runner(LARGE_HEAP, rounds, null, quick, err);
+        Runner runner = new Runner(JAVA_OPTIONS, rounds, null, quick, err);
         List<Program> programs = runner.programs(List.of(Scenario.PACED, Scenario.REPLAY), PEERS);
         measureTransports(runner, programs);
-        measureMemory(new Runner(SMALL_HEAP, 1, null, quick, err));
         measureMicroRaft(err);
 
         String run = "Commit `" + commit + "`, " + runner.machine(programs) + ". " + Median.describe(rounds) + "."
                 + (quick ? " **Run with `--quick`: the results are not meaningful.**" : "");
         String template = Files.readString(Checkout.resolve("tests/bench/src/main/templates/benchmarks.md.in"));
         new Page(template, run, charts).write(docs);
-        Page.replaceSection(docs, "wan", wan);
-        return measureGoStore();
+        Page.replaceSection(Page.fileIn(docs), "wan", wan);
+        int status = measureGoStore();
+        if (status == CommandLine.ExitCode.OK && Files.isSameFile(docs, Checkout.resolve("docs"))) {
+            Summary.update(Checkout.resolve(""));
+        }
+        return status;
     }
 
     private void measureTransports(Runner runner, List<Program> programs) throws IOException, InterruptedException {
@@ -118,6 +121,7 @@ final class Report implements Callable<Integer> {
         add("p50", "Median latency at 2,000 messages/s, µs", LOWER, bars(paced, Metric.P50, "rafthttp"));
         add("p99", "p99 latency at 2,000 messages/s, µs", LOWER, bars(paced, Metric.P99, "rafthttp"));
         add("paced-cpu", "CPU per message at 2,000 messages/s, µs", LOWER, bars(paced, Metric.CPU, "rafthttp"));
+        add("memory", "Peak resident memory at 2,000 messages/s, MiB", LOWER, memoryBars(paced));
         Comparison mixed = runner.run(Scenario.MIXED, programs);
         add("heartbeat", "p99 latency of heartbeats under load, µs", LOWER, bars(mixed, Metric.P99, "rafthttp"));
         String zstd = "rafthttp with zstd";
@@ -129,15 +133,14 @@ final class Report implements Callable<Integer> {
         add("slow-link", "Messages per second at 100 Mbit/s", HIGHER, bars(slow, Metric.MESSAGES, zstd));
     }
 
-    private void measureMemory(Runner runner) throws IOException, InterruptedException {
-        Comparison paced = runner.run(Scenario.PACED, runner.programs(List.of(Scenario.PACED), PEERS));
+    private static List<Bar> memoryBars(Comparison paced) {
         List<Bar> bars = new ArrayList<>();
-        paced.median("rafthttp", Carrier.RAFTHTTP, Metric.RESIDENT)
-                .ifPresent(value -> bars.add(new Bar("rafthttp", true, value)));
+        addBar(bars, paced, "rafthttp", Metric.RESIDENT, "rafthttp");
+        addBar(bars, paced, "executor", Metric.RESIDENT, Summary.EXECUTOR);
         paced.median("rafthttp", Carrier.SIDECAR, Metric.SIDECAR_RESIDENT)
-                .ifPresent(value -> bars.add(new Bar("one sidecar", true, value)));
+                .ifPresent(value -> bars.add(new Bar("one sidecar", OURS, value)));
         bars.addAll(otherBars(paced, Metric.RESIDENT));
-        add("memory", "Peak resident memory, MiB", LOWER, bars);
+        return bars;
     }
 
     private void measureMicroRaft(PrintWriter progress) throws IOException, InterruptedException {
@@ -149,8 +152,8 @@ final class Report implements Callable<Integer> {
                 "Writes per second, MicroRaft store",
                 HIGHER,
                 List.of(
-                        new Bar("rafthttp", true, table.median(StoreKind.MICRORAFT, phase, Figure.WRITES)),
-                        new Bar("gRPC", false, table.median(StoreKind.MICRORAFT_GRPC, phase, Figure.WRITES))));
+                        new Bar("rafthttp", OURS, table.median(StoreKind.MICRORAFT, phase, Figure.WRITES)),
+                        new Bar("gRPC", ALTERNATIVE, table.median(StoreKind.MICRORAFT_GRPC, phase, Figure.WRITES))));
     }
 
     /**
@@ -178,11 +181,11 @@ final class Report implements Callable<Integer> {
     private static List<Bar> bars(Comparison comparison, Metric metric, String ourLabel) {
         List<Bar> bars = new ArrayList<>();
         addBar(bars, comparison, "rafthttp", metric, ourLabel);
-        addBar(bars, comparison, "executor", metric, "rafthttp on your executor");
+        addBar(bars, comparison, "executor", metric, Summary.EXECUTOR);
         addBar(bars, comparison, "no-compression", metric, "rafthttp");
         comparison
                 .median("rafthttp", Carrier.SIDECAR, metric)
-                .ifPresent(value -> bars.add(new Bar("two sidecars", true, value)));
+                .ifPresent(value -> bars.add(new Bar("two sidecars", OURS, value)));
         bars.addAll(otherBars(comparison, metric));
         return bars;
     }
@@ -190,7 +193,7 @@ final class Report implements Callable<Integer> {
     private static List<Bar> otherBars(Comparison comparison, Metric metric) {
         List<Bar> bars = new ArrayList<>();
         addBar(bars, comparison, "go", metric, "etcd");
-        addBar(bars, comparison, "go-executor", metric, "etcd with a Raft goroutine");
+        addBar(bars, comparison, "go-executor", metric, Summary.GOROUTINE);
         addBar(bars, comparison, "go-3.4", metric, "etcd 3.4");
         addBar(bars, comparison, "grpc", metric, "gRPC");
         addBar(bars, comparison, "tcp", metric, "bare TCP");
@@ -199,8 +202,7 @@ final class Report implements Callable<Integer> {
 
     /** Adds a bar if the program ran the scenario. */
     private static void addBar(List<Bar> bars, Comparison comparison, String program, Metric metric, String label) {
-        comparison
-                .median(program, Carrier.RAFTHTTP, metric)
-                .ifPresent(value -> bars.add(new Bar(label, label.startsWith("rafthttp"), value)));
+        Chart.Kind kind = label.startsWith("rafthttp") ? OURS : program.equals("tcp") ? BASELINE : ALTERNATIVE;
+        comparison.median(program, Carrier.RAFTHTTP, metric).ifPresent(value -> bars.add(new Bar(label, kind, value)));
     }
 }

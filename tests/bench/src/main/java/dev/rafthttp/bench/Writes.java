@@ -109,7 +109,7 @@ final class Writes implements Callable<Integer> {
         out.flush();
         if (docs != null) {
             String section = kinds.stream().allMatch(StoreKind::isHashicorp) ? "writes-hashicorp" : "writes";
-            Page.replaceSection(docs, section, text.toString());
+            Page.replaceSection(Page.fileIn(docs), section, text.toString());
         }
         return 0;
     }

@@ -28,11 +28,30 @@ public record Chart(String id, String title, Better better, List<Bar> bars) {
     /** Whether higher or lower values are better. */
     public enum Better {
         HIGHER,
-        LOWER
+        LOWER;
+
+        /** Returns whether a value is significantly worse than another. */
+        boolean isBehind(double value, double other) {
+            return this == HIGHER ? other > value * NOISE : value > other * NOISE;
+        }
     }
 
-    /** One transport's result. {@code isOurs} is true for rafthttp configurations. */
-    public record Bar(String label, boolean isOurs, double value) {
+    /** What a bar measures. */
+    public enum Kind {
+        /** A configuration of rafthttp. */
+        OURS,
+        /** A transport that a user could choose instead. */
+        ALTERNATIVE,
+        /** A lower bound that is not a usable transport. */
+        BASELINE
+    }
+
+    /** One transport's result. */
+    public record Bar(String label, Kind kind, double value) {
+        boolean isOurs() {
+            return kind == Kind.OURS;
+        }
+
         String number() {
             return Lines.number(value);
         }
@@ -48,10 +67,10 @@ public record Chart(String id, String title, Better better, List<Bar> bars) {
     List<String> losses() {
         Comparator<Bar> byValue = Comparator.comparingDouble(Bar::value);
         Optional<Bar> rival =
-                bars.stream().filter(bar -> !bar.isOurs()).max(better == Better.HIGHER ? byValue : byValue.reversed());
+                bars.stream().filter(bar -> bar.kind() == Kind.ALTERNATIVE).max(better == Better.HIGHER ? byValue : byValue.reversed());
         return rival.stream()
                 .flatMap(best -> bars.stream()
-                        .filter(bar -> bar.isOurs() && isBehind(bar, best))
+                        .filter(bar -> bar.isOurs() && better.isBehind(bar.value(), best.value()))
                         .map(bar -> Lines.format(
                                 "| %s | %s: %s | %s: %s | %.2f × |",
                                 title,
@@ -61,10 +80,6 @@ public record Chart(String id, String title, Better better, List<Bar> bars) {
                                 best.number(),
                                 bar.value() / best.value())))
                 .toList();
-    }
-
-    private boolean isBehind(Bar bar, Bar other) {
-        return better == Better.HIGHER ? other.value() > bar.value() * NOISE : bar.value() > other.value() * NOISE;
     }
 
     /** Renders the chart on a white background, so that it remains readable on dark pages. */

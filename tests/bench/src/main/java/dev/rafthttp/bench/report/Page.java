@@ -30,7 +30,7 @@ public record Page(String template, String run, List<Chart> charts) {
         values.put(
                 "losses",
                 charts.stream().flatMap(chart -> chart.losses().stream()).collect(Collectors.joining("\n")));
-        charts.forEach(chart -> values.put(chart.id(), "![" + chart.altText() + "](../" + file(chart) + ")"));
+        charts.forEach(chart -> values.put(chart.id(), "![" + chart.altText() + "](../" + imageOf(chart.id()) + ")"));
         String text = PLACEHOLDER.matcher(template).replaceAll(found -> {
             String value = values.get(found.group(1));
             if (value == null) {
@@ -38,20 +38,20 @@ public record Page(String template, String run, List<Chart> charts) {
             }
             return Matcher.quoteReplacement(value);
         });
-        Files.writeString(Files.createDirectories(docs.resolve("design")).resolve("benchmarks.md"), text);
+        Files.createDirectories(docs.resolve("design"));
+        Files.writeString(fileIn(docs), text);
         Files.createDirectories(docs.resolve("images"));
         for (Chart chart : charts) {
-            Files.writeString(docs.resolve(file(chart)), chart.svg());
+            Files.writeString(docs.resolve(imageOf(chart.id())), chart.svg());
         }
     }
 
     /**
-     * Replaces the text between {@code <!--NAME-->} and {@code <!--/NAME-->} in the existing page.
+     * Replaces the text between {@code <!--NAME-->} and {@code <!--/NAME-->} in an existing page.
      *
      * @throws IllegalStateException if the page has no such section
      */
-    public static void replaceSection(Path docs, String name, String text) throws IOException {
-        Path file = docs.resolve("design/benchmarks.md");
+    public static void replaceSection(Path file, String name, String text) throws IOException {
         String page = Files.readString(file);
         String opening = "<!--" + name + "-->\n";
         int start = page.indexOf(opening);
@@ -62,7 +62,12 @@ public record Page(String template, String run, List<Chart> charts) {
         Files.writeString(file, page.substring(0, start) + opening + "\n" + text + "\n" + page.substring(end));
     }
 
-    private static String file(Chart chart) {
-        return "images/bench-" + chart.id() + ".svg";
+    /** Returns the benchmark page under a documentation directory. */
+    public static Path fileIn(Path docs) {
+        return docs.resolve("design/benchmarks.md");
+    }
+
+    static String imageOf(String chart) {
+        return "images/bench-" + chart + ".svg";
     }
 }

@@ -1,5 +1,6 @@
 package dev.rafthttp.bench.report;
 
+import dev.rafthttp.bench.report.Chart.Kind;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,18 +15,18 @@ import org.junit.jupiter.api.io.TempDir;
 
 class PageTest {
     private static final List<Bar> BARS = List.of(
-            new Bar("library", true, 105),
-            new Bar("sidecar", true, 400),
-            new Bar("etcd", false, 200),
-            new Bar("tcp", false, 100));
+            new Bar("library", Kind.OURS, 105),
+            new Bar("sidecar", Kind.OURS, 400),
+            new Bar("etcd", Kind.ALTERNATIVE, 200),
+            new Bar("tcp", Kind.BASELINE, 100));
 
     @TempDir
     private Path docs;
 
     @Test
-    void shouldListOnlySignificantlyWorseResults() {
+    void shouldListOnlyResultsThatAreSignificantlyWorseThanUsableTransport() {
         assertThat(new Chart("a", "µs", Better.LOWER, BARS).losses())
-                .containsExactly("| µs | sidecar: 400 | tcp: 100 | 4.00 × |");
+                .containsExactly("| µs | sidecar: 400 | etcd: 200 | 2.00 × |");
         assertThat(new Chart("a", "MB/s", Better.HIGHER, BARS).losses())
                 .containsExactly("| MB/s | library: 105 | etcd: 200 | 0.53 × |");
     }
@@ -46,10 +47,10 @@ class PageTest {
     void shouldReplaceOnlyNamedSection() throws IOException {
         new Page("a\n<!--x-->\nold\n<!--/x-->\nb", "today", List.of()).write(docs);
 
-        Page.replaceSection(docs, "x", "new\n");
+        Page.replaceSection(Page.fileIn(docs), "x", "new\n");
 
         assertThat(docs.resolve("design/benchmarks.md")).hasContent("a\n<!--x-->\n\nnew\n\n<!--/x-->\nb");
-        assertThatThrownBy(() -> Page.replaceSection(docs, "y", "new\n")).hasMessageContaining("<!--y-->");
+        assertThatThrownBy(() -> Page.replaceSection(Page.fileIn(docs), "y", "new\n")).hasMessageContaining("<!--y-->");
     }
 
     @Test
