@@ -9,6 +9,8 @@ import java.util.OptionalLong;
 /**
  * The progress of an inbound or outbound snapshot transfer.
  *
+ * <p>Only rafthttp creates this record. Its constructor is not API, because a release may add components.
+ *
  * @param outbound whether the local member is the sender
  * @param group the snapshot's group, or {@link Envelope#NO_GROUP}
  * @param term the snapshot's term, unsigned

@@ -8,6 +8,9 @@ import java.util.Map;
 /**
  * The state of a member's own {@linkplain dev.rafthttp.tls.PeerTls TLS files}. Immutable.
  *
+ * <p>Only rafthttp creates this record and the nested ones. Their constructors are not API, because a release may add
+ * components.
+ *
  * @param expiry for each certificate file in use, the earliest expiry among the certificate and its issuers, including
  *     the trusted CA. Other CAs in the trusted CA file do not count
  * @param problems the current problems, each of which is also logged once

@@ -8,6 +8,9 @@ import java.util.Optional;
 /**
  * The status of a transport.
  *
+ * <p>Only rafthttp creates this record and the nested ones. Their constructors are not API, because a release may add
+ * components.
+ *
  * @param member the local member's ID
  * @param cluster the cluster ID
  * @param peers the peers and remotes, sorted by ID

@@ -48,7 +48,7 @@ public final class FileSnapshotStore implements SnapshotReceiver {
     }
 
     /**
-     * A snapshot file in the directory.
+     * A snapshot file in the directory. The constructor is not API, because a release may add components.
      *
      * @param key the snapshot's key
      * @param bytes the file size

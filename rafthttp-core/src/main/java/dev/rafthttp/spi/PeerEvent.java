@@ -14,6 +14,8 @@ import java.util.function.Supplier;
 /**
  * Something that happened on the link to one peer. The transport passes each event to a {@link PeerListener} once.
  * Later versions may add events, so a {@code switch} over them needs a default case.
+ *
+ * <p>Only rafthttp creates these records. Their constructors are not API, because a release may add components.
  */
 public sealed interface PeerEvent {
     /**

@@ -5,6 +5,8 @@ import java.util.List;
 /**
  * A report that messages were dropped or may not have arrived. One report can cover many messages.
  *
+ * <p>Only rafthttp creates this record. Its constructor is not API, because a release may add components.
+ *
  * @param member the ID of the peer, or 0 if the sidecar could not read the recipient
  * @param groups the affected groups. Empty means all of them, including group 0
  * @param reason the {@linkplain dev.rafthttp.DropReason#label label} of a drop reason, or {@code no_session}. A newer

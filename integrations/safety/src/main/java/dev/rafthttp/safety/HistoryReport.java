@@ -7,6 +7,8 @@ import java.util.stream.Collectors;
 /**
  * The results of a {@link HistoryChecker}.
  *
+ * <p>Only rafthttp creates this record. Its constructor is not API, because a release may add components.
+ *
  * @param evaluations how often each rule was evaluated, in the order of the properties. A rule with 0 proves nothing
  * @param suspensions a sentence for each reason why a rule could not be applied everywhere
  * @param count the number of distinct violations

@@ -8,6 +8,8 @@ import java.time.Instant;
  * A message that serves as evidence of a violation. A node's report of what it has applied is represented as in etcd,
  * by a MsgStorageApplyResp to itself, with term 0.
  *
+ * <p>Only rafthttp creates this record. Its constructor is not API, because a release may add components.
+ *
  * @param time when the message was observed
  * @param term the message's term
  * @param says what the message reveals about its sender, such as "entry 7 has term 3"

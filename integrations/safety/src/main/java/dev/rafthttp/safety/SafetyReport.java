@@ -5,6 +5,8 @@ import java.util.List;
 /**
  * The results of a {@link SafetyChecker}.
  *
+ * <p>Only rafthttp creates this record. Its constructor is not API, because a release may add components.
+ *
  * @param messages the number of messages observed
  * @param checked the number of those messages to which a rule applied
  * @param skipped the number of those messages that their sender marked as {@linkplain SafetyChecker unchecked}

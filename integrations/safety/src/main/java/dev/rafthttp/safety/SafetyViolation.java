@@ -3,6 +3,8 @@ package dev.rafthttp.safety;
 /**
  * A violation of a safety property, with the two messages that show it.
  *
+ * <p>Only rafthttp creates this record. Its constructor is not API, because a release may add components.
+ *
  * @param property the violated property
  * @param group the unsigned group ID, or {@link dev.rafthttp.Envelope#NO_GROUP}; within a group, IDs identify replicas
  * @param description a one-sentence description without a trailing period
