@@ -822,7 +822,7 @@ components:
           type: string
     Status:
       type: object
-      required: [member, cluster, run, maxMessageBytes, problems, raft, node, refused, refusedConnections, refusedPeerRequests, learners, removedMembers, peers]
+      required: [member, cluster, run, maxMessageBytes, problems, raft, node, rejectedApiRequests, rejectedPeerConnections, rejectedPeerRequests, learners, removedMembers, peers]
       additionalProperties: false
       properties:
         member: {$ref: "#/components/schemas/Id"}
@@ -860,13 +860,13 @@ components:
             merged:
               description: The node's messages that were merged with an earlier one, by type. No lane counts them.
               $ref: "#/components/schemas/Counts"
-        refused:
+        rejectedApiRequests:
           description: Rejected requests to this API, by response status.
           type: object
           propertyNames:
             pattern: "^[45][0-9]{2}$"
           additionalProperties: {$ref: "#/components/schemas/Count"}
-        refusedConnections:
+        rejectedPeerConnections:
           description: >-
             The connections to the peer port that were closed because of a limit, by reason. Failed TLS handshakes
             are counted as `handshake`.
@@ -874,7 +874,7 @@ components:
           propertyNames:
             enum: [too_many, too_many_from_address, too_many_of_member, slow_headers, handshake]
           additionalProperties: {$ref: "#/components/schemas/Count"}
-        refusedPeerRequests:
+        rejectedPeerRequests:
           description: Rejected requests to the peer port, by response status.
           type: object
           propertyNames:
@@ -1064,7 +1064,7 @@ components:
           type: string
     PeerStatus:
       type: object
-      required: [id, urls, dialect, received, impersonated, lanes, snapshots]
+      required: [id, urls, dialect, received, inboundDropped, impersonated, lanes, snapshots]
       additionalProperties: false
       properties:
         id: {$ref: "#/components/schemas/Id"}
@@ -1083,6 +1083,9 @@ components:
           description: When the peer became reachable. Absent while it is unreachable.
           type: string
         received: {$ref: "#/components/schemas/Count"}
+        inboundDropped:
+          description: The number of messages from the peer that were read and then dropped, by reason.
+          $ref: "#/components/schemas/Counts"
         impersonated:
           description: Requests that claimed to be from this peer and were rejected because they lacked its certificate.
           $ref: "#/components/schemas/Count"
@@ -1184,7 +1187,7 @@ components:
             of etcd's dialect, only the messages that were being written.
           $ref: "#/components/schemas/Count"
         dropped:
-          description: The number of dropped messages, by reason.
+          description: The number of messages to the peer that were dropped, by reason.
           $ref: "#/components/schemas/Counts"
         roundTripP50Nanos: {$ref: "#/components/schemas/Count"}
         roundTripP99Nanos: {$ref: "#/components/schemas/Count"}

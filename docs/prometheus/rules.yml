@@ -123,7 +123,7 @@ groups:
       - alert: RafthttpMessagesDropped
         expr: >-
           sum by (instance, local, peer, direction, lane, reason) (rate(rafthttp_dropped_messages_total
-          {reason!~"stream_lost|unreachable|no_route|closed"}[5m])) > 0
+          {reason!~"stream_lost|unreachable|closed"}[5m])) > 0
         for: 5m
         labels:
           severity: warning
@@ -162,8 +162,8 @@ groups:
             {{ $labels.instance }} rejected requests that claimed to be from peer {{ $labels.peer }} without its
             certificate.
 
-      - alert: RafthttpConnectionsRefused
-        expr: sum by (instance, reason) (rate(rafthttp_refused_connections_total[5m])) > 1
+      - alert: RafthttpPeerConnectionsRejected
+        expr: sum by (instance, reason) (rate(rafthttp_rejected_peer_connections_total[5m])) > 1
         for: 5m
         labels:
           severity: warning
@@ -273,7 +273,7 @@ groups:
       - alert: RafthttpRelayDrops
         expr: >-
           sum by (instance, from, to, reason) (rate(rafthttp_relay_dropped_messages_total
-          {reason!~"stream_lost|unreachable|no_route|closed"}[5m])) > 0
+          {reason!~"stream_lost|unreachable|closed"}[5m])) > 0
         for: 5m
         labels:
           severity: warning

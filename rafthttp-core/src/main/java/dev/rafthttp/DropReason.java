@@ -7,8 +7,6 @@ package dev.rafthttp;
 public enum DropReason {
     /** The lane's queue was full. */
     QUEUE_FULL("queue_full"),
-    /** The pipeline's queue was full. */
-    NO_ROUTE("no_route"),
     /**
      * The message was still queued when its stream was lost, or when an earlier connection attempt or POST request
      * failed.
@@ -17,7 +15,7 @@ public enum DropReason {
     /** The last dial of the message's stream had failed, or its post could not connect, so nothing was written. */
     UNREACHABLE("unreachable"),
     /** The peer responded to the post with an error. */
-    REFUSED("refused"),
+    REJECTED("rejected"),
     /** The message exceeded the size limit of either the local member or the peer. */
     TOO_LARGE("too_large"),
     /**

@@ -9,6 +9,9 @@ import java.util.Optional;
 /**
  * The status of a peer. Counters start at zero when the peer is added.
  *
+ * <p>Only rafthttp creates this record and the nested ones. Their constructors are not API, because a release may add
+ * components.
+ *
  * @param id the peer's ID
  * @param urls the peer's URLs, in configuration order
  * @param dialect the peer's dialect
@@ -18,8 +21,9 @@ import java.util.Optional;
  *     stream do not reach Raft. The stages of proposals, snapshots and groups do not count. A callback executor that
  *     completes no call for ten seconds stalls all peers
  * @param remote whether the member is a remote, which exchanges messages but was not added as a peer
- * @param lanes the status of each lane
+ * @param lanes the status of each lane to the peer
  * @param received the number of messages from the peer that were passed to Raft
+ * @param inboundDropped the number of messages from the peer that this member read and then dropped, by reason
  * @param impersonated the number of requests that claimed to be from the peer, but were rejected because they did not
  *     present its certificate
  * @param probe the result of the last probe, or empty if there is none yet
@@ -35,6 +39,7 @@ public record PeerStatus(
         boolean remote,
         Map<Lane, LaneStatus> lanes,
         long received,
+        Map<DropReason, Long> inboundDropped,
         long impersonated,
         Optional<ProbeStatus> probe,
         List<SnapshotProgress> snapshots,
@@ -50,10 +55,10 @@ public record PeerStatus(
     public record MessageLimits(int local, int peer) {}
 
     /**
-     * The status and message counters of a lane.
+     * The status of a lane, and the counters of the messages that it carries to the peer.
      *
      * <p>{@code sent} is the sum of {@code delivered}, {@code inDoubt} and the messages in flight. For the pipeline, it
-     * also includes {@linkplain DropReason#REFUSED rejected} posts. Snapshots with data are counted in the pipeline
+     * also includes {@linkplain DropReason#REJECTED rejected} posts. Snapshots with data are counted in the pipeline
      * lane. {@link Dialect#ETCD} streams have no acknowledgements, so their messages are counted only as sent, or as in
      * doubt if the write failed.
      *
@@ -69,8 +74,7 @@ public record PeerStatus(
      * @param delivered the number of acknowledged messages. Excludes messages that the peer read and then dropped
      * @param inDoubt the number of messages that were unacknowledged when their stream or post failed, including
      *     messages that the peer had dropped
-     * @param dropped the number of dropped messages by reason. Includes outbound messages that were never written,
-     *     rejected posts, and inbound messages that never reached Raft
+     * @param dropped the number of messages that were never written, or whose post was rejected, by reason
      * @param roundTripP50Nanos the median round-trip time of recent link heartbeats, or 0 if none has been measured
      * @param roundTripP99Nanos the 99th percentile of those round-trip times
      * @param lastFailure the last failure of a dial, stream or post, if any. Explains why a lane is detached
@@ -111,10 +115,7 @@ public record PeerStatus(
             Optional<String> compression,
             long bytesBefore,
             long bytesAfter,
-            long checksumMismatches) {
-        /** The status of a lane that has sent no MsgApp, and uses neither checksums nor compression. */
-        public static final Encoding NONE = new Encoding(0, 0, false, Optional.empty(), 0, 0, 0);
-    }
+            long checksumMismatches) {}
 
     /**
      * A failure of a lane.

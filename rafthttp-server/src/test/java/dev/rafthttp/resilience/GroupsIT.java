@@ -9,6 +9,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerStatus.MessageLimits;
 import dev.rafthttp.RaftCallback;
@@ -40,6 +41,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -141,8 +143,11 @@ class GroupsIT {
     }
 
     private static long dropped(JettyRaftTransport transport) {
-        return transport.status().peers().get(0).lanes().values().stream()
-                .flatMap(lane -> lane.dropped().values().stream())
+        PeerStatus peer = transport.status().peers().get(0);
+        return Stream.concat(
+                        Stream.of(peer.inboundDropped()),
+                        peer.lanes().values().stream().map(LaneStatus::dropped))
+                .flatMap(counts -> counts.values().stream())
                 .mapToLong(Long::longValue)
                 .sum();
     }

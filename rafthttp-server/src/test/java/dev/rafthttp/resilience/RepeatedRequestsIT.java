@@ -202,7 +202,7 @@ class RepeatedRequestsIT {
         proxy.filter = (headers, body) -> recorded.add(request(headers, body));
         receiver.removePeer(SENDER);
         sender.send(TestMember.message(MessageType.MsgHeartbeat, 1, 2, 1));
-        await().until(() -> lane(Lane.PIPELINE).dropped().containsKey(DropReason.REFUSED));
+        await().until(() -> lane(Lane.PIPELINE).dropped().containsKey(DropReason.REJECTED));
         receiver.addPeer(SENDER, NOWHERE);
 
         replayAll();

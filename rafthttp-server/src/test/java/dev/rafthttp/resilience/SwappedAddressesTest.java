@@ -51,7 +51,7 @@ class SwappedAddressesTest {
         for (long i = 1; i <= MESSAGES; i++) {
             one.transport().send(TestMember.message(MessageType.MsgVote, 1, 2, i));
             long rejected = i;
-            await().until(() -> droppedToTwo(Lane.PIPELINE, DropReason.REFUSED)
+            await().until(() -> droppedToTwo(Lane.PIPELINE, DropReason.REJECTED)
                             + droppedToTwo(Lane.MESSAGE, DropReason.STREAM_LOST)
                             + droppedToTwo(Lane.MESSAGE, DropReason.UNREACHABLE)
                     == rejected);
@@ -69,9 +69,9 @@ class SwappedAddressesTest {
         assertThat(one.statusOf(two.id()).lanes().values())
                 .allSatisfy(lane -> assertThat(lane.delivered()).isZero());
         // The actual recipient counts each post and the snapshot as dropped.
-        long rejected = droppedToTwo(Lane.PIPELINE, DropReason.REFUSED);
+        long rejected = droppedToTwo(Lane.PIPELINE, DropReason.REJECTED);
         assertThat(rejected).as("posts and the snapshot").isEqualTo(dialect == Dialect.ETCD ? MESSAGES + 1 : 1);
-        assertThat(three.statusOf(one.id()).lanes().get(Lane.PIPELINE).dropped())
+        assertThat(three.statusOf(one.id()).inboundDropped())
                 .containsExactly(Map.entry(DropReason.TO_MISMATCH, rejected));
     }
 

@@ -177,6 +177,7 @@ class TlsRotationIT {
             assertThat(status.dropped()).as("dropped on the %s lane", lane).isEmpty();
             assertThat(status.inDoubt()).as("in doubt on the %s lane", lane).isZero();
         });
+        assertThat(to.statusOf(from.id()).inboundDropped()).isEmpty();
         assertThat(from.unreachableAtNanos).isEmpty();
     }
 

@@ -66,7 +66,7 @@ class TwoProcessesIT {
         assertThat(posted(one)).isEqualTo("delivered");
         // Once a process's stream has been rejected, its posts are rejected too.
         await().atMost(Duration.ofMinutes(1))
-                .untilAsserted(() -> assertThat(posted(other)).isEqualTo("REFUSED"));
+                .untilAsserted(() -> assertThat(posted(other)).isEqualTo("REJECTED"));
         one.close();
         await().atMost(Duration.ofMinutes(1)).until(() -> hasAll(other));
     }

@@ -312,7 +312,7 @@ class ApiDocumentTest extends FaultTestingPair {
 
         assertThat(exercise("get /v1/status", "/v1/status")).isEqualTo(200);
         JsonNode status = mapper.readTree(get(nodeA.resolve("/v1/status")).body());
-        assertThat(status.at("/refused/403").asInt()).isEqualTo(all.size());
+        assertThat(status.at("/rejectedApiRequests/403").asInt()).isEqualTo(all.size());
     }
 
     @Test

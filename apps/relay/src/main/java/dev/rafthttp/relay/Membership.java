@@ -338,12 +338,12 @@ final class Membership {
     private void checkDistinct(RelayMember member, RelayMember other) {
         if (topology.local().isEmpty() && LocalAddresses.reaches(member.nextHop(), other.nextHop())) {
             throw new IllegalArgumentException("cannot use target " + member.nextHop() + " for member " + member.id()
-                    + ": it is already used by member " + other.id() + " (" + other.name() + ")");
+                    + ": it is already used by member " + other.name() + " (" + other.id() + ")");
         }
         for (URI url : topology.listens(other)) {
             if (topology.listens(member).contains(url)) {
                 throw new IllegalArgumentException(
-                        "URL \"" + url + "\" is already used by member " + other.id() + " (" + other.name() + ")");
+                        "URL \"" + url + "\" is already used by member " + other.name() + " (" + other.id() + ")");
             }
         }
     }

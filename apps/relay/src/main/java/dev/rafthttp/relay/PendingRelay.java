@@ -1,5 +1,6 @@
 package dev.rafthttp.relay;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Service;
 import java.time.Duration;
 import java.util.Optional;
@@ -12,7 +13,7 @@ public final class PendingRelay implements Service {
     private final Function<Identity, Relay> factory;
     private final Duration grace;
     private final CountDownLatch stop;
-    private Optional<Relay> relay = Optional.empty();
+    private volatile Optional<Relay> relay = Optional.empty();
 
     /** @param stop cancels the lookup when counted down */
     public PendingRelay(IdentityLookup lookup, Function<Identity, Relay> factory, Duration grace, CountDownLatch stop) {
@@ -46,6 +47,11 @@ public final class PendingRelay implements Service {
     @Override
     public Duration grace() {
         return grace;
+    }
+
+    @Override
+    public Optional<String> nameOf(MemberId member) {
+        return relay.flatMap(started -> started.nameOf(member));
     }
 
     @Override

@@ -36,6 +36,10 @@ public final class Relay implements Service {
     private static final Logger LOG = LoggerFactory.getLogger(Relay.class);
 
     private final RelayOptions options;
+
+    /** Filled by the membership. */
+    private final Map<MemberId, String> names = new ConcurrentHashMap<>();
+
     private final Directories directories;
     private final RelayThreads threads = new RelayThreads();
 
@@ -57,7 +61,6 @@ public final class Relay implements Service {
 
     /** @param instruments created for the topology's local member, if it has one */
     public Relay(RelayOptions initialOptions, Instruments instruments) {
-        Map<MemberId, String> names = new ConcurrentHashMap<>();
         options = initialOptions.withTopology(
                 initialOptions.topology().withMemberNames(id -> names.getOrDefault(id, id.toString())));
         directories =
@@ -80,7 +83,7 @@ public final class Relay implements Service {
                 options.transport(),
                 openSnapshotDirectory(),
                 verifier);
-        membership = read(names);
+        membership = read();
         watcher = options.discovery()
                 .map(discovery -> new MembershipWatcher(
                         options,
@@ -119,7 +122,7 @@ public final class Relay implements Service {
         }
     }
 
-    private Membership read(Map<MemberId, String> names) {
+    private Membership read() {
         try {
             return new Membership(
                     names,
@@ -172,6 +175,11 @@ public final class Relay implements Service {
     @Override
     public Duration grace() {
         return options.shutdownGrace();
+    }
+
+    @Override
+    public Optional<String> nameOf(MemberId member) {
+        return Optional.ofNullable(names.get(member));
     }
 
     Membership membership() {

@@ -53,7 +53,7 @@ final class RelayMetrics {
                         "rafthttp_relay_unrouted_members",
                         "Cluster members that the relay cannot route without operator action",
                         () -> unrouted.get().size()),
-                Collectors.refusedConnections(() -> sum(proxies, MemberProxy::refusedConnections)));
+                Collectors.rejectedPeerConnections(() -> sum(proxies, MemberProxy::rejectedPeerConnections)));
     }
 
     private static <K> Map<K, Long> sum(MemberProxies proxies, Function<MemberProxy, Map<K, Long>> counts) {

@@ -44,7 +44,7 @@ final class RelayStatus implements AdminApi.Subject {
      * @param form the deployment mode: {@code alone} or {@code uplink}
      * @param decodeErrors the total number of undecodable posts and snapshots
      * @param corrupt the total number of streams closed because of invalid framing
-     * @param refused the number of rejected API requests, by status code
+     * @param rejectedApiRequests the number of rejected API requests, by status code
      * @param others the counters for messages whose sender or receiver is not a member
      */
     private record Document(
@@ -60,7 +60,7 @@ final class RelayStatus implements AdminApi.Subject {
             List<Removal> removed,
             long decodeErrors,
             long corrupt,
-            Map<Integer, Long> refused,
+            Map<Integer, Long> rejectedApiRequests,
             List<Counts> directions,
             Counts others,
             List<ProxyStatus> proxies) {}
@@ -87,16 +87,16 @@ final class RelayStatus implements AdminApi.Subject {
             MemberId member,
             String name,
             Optional<String> version,
-            Map<String, Long> refusedConnections,
-            Map<Integer, Long> refusedPeerRequests,
+            Map<String, Long> rejectedPeerConnections,
+            Map<Integer, Long> rejectedPeerRequests,
             List<PeerDocument> peers) {
         static ProxyStatus of(MemberProxy proxy) {
             return new ProxyStatus(
                     proxy.member().id(),
                     proxy.member().name(),
                     proxy.version().map(ServerVersion::toString),
-                    proxy.refusedConnections(),
-                    proxy.refusedRequests(),
+                    proxy.rejectedPeerConnections(),
+                    proxy.rejectedPeerRequests(),
                     proxy.status().peers().stream()
                             .map(peer -> PeerDocument.of(peer, Optional.empty()))
                             .toList());
@@ -158,7 +158,7 @@ final class RelayStatus implements AdminApi.Subject {
     }
 
     @Override
-    public Object status(Map<Integer, Long> refused, List<TlsStatus> tls) {
+    public Object status(Map<Integer, Long> rejectedApiRequests, List<TlsStatus> tls) {
         List<Counts> directions = traffic.directions().entrySet().stream()
                 .map(each -> Counts.of(Optional.of(each.getKey()), each.getValue()))
                 .toList();
@@ -178,7 +178,7 @@ final class RelayStatus implements AdminApi.Subject {
                 proxies.removed(),
                 sum(directions, others, Counts::decodeErrors),
                 sum(directions, others, Counts::corrupt),
-                refused,
+                rejectedApiRequests,
                 directions,
                 others,
                 proxies.all().stream().map(ProxyStatus::of).toList());

@@ -140,7 +140,7 @@ class PostIT extends RelayFixture {
             assertThat(client.headers()).startsWith("HTTP/1.1 412 ").contains("X-Etcd-Cluster-ID: beef\n");
             assertThat(client.text(19)).isEqualTo("cluster ID mismatch");
         }
-        awaitCounts(1, 0, Map.of("refused", 1L));
+        awaitCounts(1, 0, Map.of("rejected", 1L));
     }
 
     private String responseTo403(String body) {
@@ -169,7 +169,7 @@ class PostIT extends RelayFixture {
                 .startsWith("HTTP/1.1 403 ")
                 .contains("X-Etcd-Cluster-ID: cafe\n")
                 .endsWith("\n\ncannot process message from removed member\n");
-        awaitCounts(1, 0, Map.of("refused", 1L));
+        awaitCounts(1, 0, Map.of("rejected", 1L));
     }
 
     /** WIRE: etcd shuts down permanently if a post receives 403. */
@@ -180,7 +180,7 @@ class PostIT extends RelayFixture {
                 .startsWith("HTTP/1.1 502 ")
                 .contains("X-Etcd-Cluster-ID: cafe\n")
                 .contains("\n\nthe next hop is not a member of this cluster (it responded with 403", text.strip());
-        awaitCounts(1, 0, Map.of("refused", 1L));
+        awaitCounts(1, 0, Map.of("rejected", 1L));
     }
 
     @Test

@@ -148,7 +148,7 @@ class RelayApiIT {
             assertThat(overSocket(socket, "/healthz", "Origin: http://localhost\r\n"))
                     .startsWith("HTTP/1.1 403 ");
             assertThat(overSocket(socket, "/v1/status", "Authorization: Bearer s3cret\r\n"))
-                    .containsPattern("\"refused\": *\\{\\s*\"401\": 1,\\s*\"403\": 1\\s*}");
+                    .containsPattern("\"rejectedApiRequests\": *\\{\\s*\"401\": 1,\\s*\"403\": 1\\s*}");
         }
     }
 

@@ -130,7 +130,7 @@ class RelayEventsIT {
 
         startMember(Relays.A, targets.get(Relays.A));
 
-        assertThat(events.await("request-refused", "\"frontend\":\"b\"", "\"request\":\"stream\""))
+        assertThat(events.await("request-rejected", "\"frontend\":\"b\"", "\"request\":\"stream\""))
                 .contains("\"from\":\"a\"", "\"status\":503", "\"reason\":\"peer unreachable\"");
     }
 

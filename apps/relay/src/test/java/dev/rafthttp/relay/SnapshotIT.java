@@ -178,7 +178,7 @@ class SnapshotIT extends RelayFixture {
             assertThat(client.headers()).startsWith("HTTP/1.1 " + status + " ");
             assertThat(client.text(expected.length())).isEqualTo(expected);
         }
-        awaitCounts(0, Map.of("refused", 1L));
+        awaitCounts(0, Map.of("rejected", 1L));
     }
 
     @Test

@@ -308,9 +308,9 @@ class UploadIT {
         // A response without a cluster ID is assumed to come from a proxy, so the snapshot is counted as in doubt
         // instead of rejected.
         for (Relay relay : List.of(sender, receiver)) {
-            awaitCounts(relay, isMember ? 0 : 1, isMember ? Map.of("refused", 1L) : Map.of());
+            awaitCounts(relay, isMember ? 0 : 1, isMember ? Map.of("rejected", 1L) : Map.of());
         }
-        assertThat(awaitEvent(besideB, "request-refused")).contains("\"request\":\"snapshot\"");
+        assertThat(awaitEvent(besideB, "request-rejected")).contains("\"request\":\"snapshot\"");
     }
 
     @Test

@@ -39,9 +39,9 @@ final class NodeStatus implements AdminApi.Subject {
     /**
      * The status document.
      *
-     * @param refused rejected API requests, by HTTP status
-     * @param refusedConnections rejected connections on the peer port, by reason
-     * @param refusedPeerRequests rejected requests on the peer port, by HTTP status
+     * @param rejectedApiRequests rejected API requests, by HTTP status
+     * @param rejectedPeerConnections rejected connections on the peer port, by reason
+     * @param rejectedPeerRequests rejected requests on the peer port, by HTTP status
      */
     record Document(
             MemberId member,
@@ -53,9 +53,9 @@ final class NodeStatus implements AdminApi.Subject {
             List<Problem> problems,
             RaftStatus raft,
             Node node,
-            Map<Integer, Long> refused,
-            Map<String, Long> refusedConnections,
-            Map<Integer, Long> refusedPeerRequests,
+            Map<Integer, Long> rejectedApiRequests,
+            Map<String, Long> rejectedPeerConnections,
+            Map<Integer, Long> rejectedPeerRequests,
             List<MemberId> learners,
             List<MemberId> removedMembers,
             List<PeerDocument> peers) {}
@@ -124,7 +124,7 @@ final class NodeStatus implements AdminApi.Subject {
     }
 
     @Override
-    public Object status(Map<Integer, Long> refused, List<TlsStatus> tls) {
+    public Object status(Map<Integer, Long> rejectedApiRequests, List<TlsStatus> tls) {
         TransportStatus status = transport.status();
         RaftStatus observed = instruments.raft().status();
         Node node = node();
@@ -146,7 +146,7 @@ final class NodeStatus implements AdminApi.Subject {
                 diagnosis.problems(observed, List.of(status)),
                 observed,
                 node,
-                refused,
+                rejectedApiRequests,
                 transport.rejectedConnections(),
                 transport.rejectedRequests(),
                 peers.learners(),
@@ -193,7 +193,7 @@ final class NodeStatus implements AdminApi.Subject {
                         "Number of outgoing messages merged with an earlier one, by type",
                         counter -> attachment.merged().forEach((type, messages) -> counter.add(messages, type)),
                         "type"),
-                Collectors.refusedConnections(transport::rejectedConnections));
+                Collectors.rejectedPeerConnections(transport::rejectedConnections));
     }
 
     private Node node() {

@@ -305,6 +305,11 @@ public final class Sidecar implements Service {
         return options.grace();
     }
 
+    @Override
+    public Optional<String> nameOf(MemberId id) {
+        return names.find(id);
+    }
+
     /** Waits up to the grace period for messages and snapshots in flight, then closes all components. */
     @Override
     public void close() {

@@ -104,7 +104,7 @@ class MetricsTest extends SidecarPair {
         HttpRequest.Builder withToken =
                 HttpRequest.newBuilder(nodeA.resolve("/metrics")).header("Authorization", "Bearer s3cret");
         assertThat(http.send(withToken.build(), BodyHandlers.ofString()).body())
-                .contains("rafthttp_refused_requests_total{status=\"401\"} 1.0");
+                .contains("rafthttp_rejected_api_requests_total{status=\"401\"} 1.0");
         assertThat(http.send(withToken.DELETE().build(), BodyHandlers.ofString())
                         .statusCode())
                 .isEqualTo(405);

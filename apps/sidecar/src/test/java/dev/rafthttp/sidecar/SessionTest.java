@@ -255,7 +255,7 @@ class SessionTest extends SidecarPair {
         send(3, 3);
 
         assertThat(sender().next(ToNode.FrameCase.LOSS).getLoss().getReason())
-                .isIn("unreachable", "stream_lost", "no_route");
+                .isIn("unreachable", "stream_lost", "queue_full");
     }
 
     @Test

@@ -114,7 +114,7 @@ class HttpPosterIT {
                 .toList());
 
         assertThat(lane(manager, Lane.PIPELINE).queuedMessages()).isEqualTo(64);
-        assertThat(lane(manager, Lane.PIPELINE).dropped()).isEqualTo(Map.of(DropReason.NO_ROUTE, 10L));
+        assertThat(lane(manager, Lane.PIPELINE).dropped()).isEqualTo(Map.of(DropReason.QUEUE_FULL, 10L));
         mayRespond.release(4 + 64);
         await().until(() -> lane(manager, Lane.PIPELINE).delivered() == 4 + 64);
         assertThat(maxInFlight).hasValue(4);
@@ -129,7 +129,7 @@ class HttpPosterIT {
 
         manager.send(heartbeat(1));
 
-        await().until(() -> lane(manager, Lane.PIPELINE).dropped().equals(Map.of(DropReason.REFUSED, 1L)));
+        await().until(() -> lane(manager, Lane.PIPELINE).dropped().equals(Map.of(DropReason.REJECTED, 1L)));
         assertThat(lane(manager, Lane.PIPELINE).delivered()).isZero();
         assertThat(lane(manager, Lane.PIPELINE).inDoubt()).isZero();
         assertThat(manager.activeSince(REMOTE)).isEmpty();

@@ -137,16 +137,15 @@ class PullStreamTest {
                 .toList();
         long localMessages = golden.messages().size() - forRaft.size();
         await(Seed.howToRepeat(seed))
-                .until(() ->
-                        raft.processed().size() >= forRaft.size() && localTypesDropped(golden.lane()) >= localMessages);
+                .until(() -> raft.processed().size() >= forRaft.size() && localTypesDropped() >= localMessages);
         // Compare proposals separately, because the receiver queues them apart from other messages.
         assertThat(others(raft.processed())).isEqualTo(others(forRaft));
         assertThat(proposals(raft.processed())).isEqualTo(proposals(forRaft));
-        assertThat(localTypesDropped(golden.lane())).isEqualTo(localMessages);
+        assertThat(localTypesDropped()).isEqualTo(localMessages);
     }
 
-    private long localTypesDropped(Lane lane) {
-        return lane(manager, lane).dropped().getOrDefault(DropReason.LOCAL_TYPE, 0L);
+    private long localTypesDropped() {
+        return manager.status().peers().get(0).inboundDropped().getOrDefault(DropReason.LOCAL_TYPE, 0L);
     }
 
     private static List<Message> proposals(List<Message> messages) {

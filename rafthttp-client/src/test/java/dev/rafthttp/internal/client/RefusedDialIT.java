@@ -206,7 +206,7 @@ class RefusedDialIT extends DialFixture {
 
         await().until(() ->
                 reports.snapshots().size() == 1 && reports.unreachable().contains(REMOTE));
-        assertThat(lane(manager, Lane.PIPELINE).dropped()).containsEntry(DropReason.REFUSED, 1L);
+        assertThat(lane(manager, Lane.PIPELINE).dropped()).containsEntry(DropReason.REJECTED, 1L);
         assertThat(reports.removals()).isEmpty();
         assertThat(manager.status().removed()).isEmpty();
     }

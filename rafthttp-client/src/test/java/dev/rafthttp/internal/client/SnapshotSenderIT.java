@@ -152,7 +152,7 @@ class SnapshotSenderIT {
         respond("HTTP/1.1 500 Internal Server Error\r\nX-Etcd-Cluster-ID: c1\r\nContent-Length: 0\r\n\r\n");
         failureOf(send(snapshot(2), new ByteArrayInputStream(new byte[10]), 10));
         assertThat(lane(manager, Lane.PIPELINE).sent()).isEqualTo(2);
-        assertThat(lane(manager, Lane.PIPELINE).dropped()).isEqualTo(Map.of(DropReason.REFUSED, 1L));
+        assertThat(lane(manager, Lane.PIPELINE).dropped()).isEqualTo(Map.of(DropReason.REJECTED, 1L));
 
         peer.on(SNAPSHOT, (headers, in, out) -> {
             throw new SocketException("crash");

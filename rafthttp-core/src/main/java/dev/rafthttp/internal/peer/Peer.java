@@ -346,6 +346,7 @@ public final class Peer {
                 remote,
                 lanes,
                 stats().received(),
+                stats().inboundDropped(),
                 stats().impersonations(),
                 health().probe(),
                 stats().snapshots(),

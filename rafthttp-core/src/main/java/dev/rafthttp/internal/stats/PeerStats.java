@@ -42,6 +42,7 @@ public final class PeerStats implements InternalListener {
     private final Counters[] lanes =
             Stream.of(Lane.values()).map(lane -> new Counters()).toArray(Counters[]::new);
     private final LongAdder received = new LongAdder();
+    private final AtomicLongArray inboundDropped = new AtomicLongArray(REASONS.length);
     private final LongAdder impersonated = new LongAdder();
 
     /** The snapshots in flight. A meter adds and removes itself. */
@@ -84,7 +85,8 @@ public final class PeerStats implements InternalListener {
     @Override
     public void onEvent(PeerEvent event) {
         if (event instanceof PeerEvent.Dropped drop) {
-            of(drop.lane()).dropped.incrementAndGet(drop.reason().ordinal());
+            AtomicLongArray counts = drop.direction() == Direction.INBOUND ? inboundDropped : of(drop.lane()).dropped;
+            counts.incrementAndGet(drop.reason().ordinal());
         } else if (event instanceof PeerEvent.InDoubt doubt) {
             of(doubt.lane()).inDoubt.addAndGet(doubt.messages());
         } else if (event instanceof PeerEvent.RoundTrip trip && trip.lane() != Lane.PIPELINE) {
@@ -123,6 +125,22 @@ public final class PeerStats implements InternalListener {
     /** Returns the number of messages delivered to Raft. */
     public long received() {
         return received.sum();
+    }
+
+    /** See {@link dev.rafthttp.PeerStatus#inboundDropped}. */
+    public Map<DropReason, Long> inboundDropped() {
+        return byReason(inboundDropped);
+    }
+
+    private static Map<DropReason, Long> byReason(AtomicLongArray counts) {
+        Map<DropReason, Long> dropped = new EnumMap<>(DropReason.class);
+        for (DropReason reason : REASONS) {
+            long count = counts.get(reason.ordinal());
+            if (count > 0) {
+                dropped.put(reason, count);
+            }
+        }
+        return Map.copyOf(dropped);
     }
 
     /** See {@link dev.rafthttp.PeerStatus#stalledSince}. */
@@ -188,13 +206,7 @@ public final class PeerStats implements InternalListener {
         // also counting it as sent.
         long delivered = counters.delivered.get();
         long inDoubt = counters.inDoubt.get();
-        Map<DropReason, Long> dropped = new EnumMap<>(DropReason.class);
-        for (DropReason reason : REASONS) {
-            long count = counters.dropped.get(reason.ordinal());
-            if (count > 0) {
-                dropped.put(reason, count);
-            }
-        }
+        Map<DropReason, Long> dropped = byReason(counters.dropped);
         return new LaneStatus(
                 attached,
                 attached && counters.batched,
@@ -204,7 +216,7 @@ public final class PeerStats implements InternalListener {
                 counters.sent.get(),
                 delivered,
                 inDoubt,
-                Map.copyOf(dropped),
+                dropped,
                 counters.roundTrips.quantile(0.5),
                 counters.roundTrips.quantile(0.99),
                 Optional.ofNullable(counters.lastFailure),

@@ -483,7 +483,7 @@ class CallbackChainTest {
     }
 
     private long dropped(DropReason reason) {
-        return peer.status().lanes().get(Lane.MSGAPP).dropped().getOrDefault(reason, 0L);
+        return peer.status().inboundDropped().getOrDefault(reason, 0L);
     }
 
     private CompletableFuture<Void> receive(MessageType type, long index) {

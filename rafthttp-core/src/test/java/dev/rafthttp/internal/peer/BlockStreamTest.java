@@ -3,12 +3,12 @@ package dev.rafthttp.internal.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Lane;
-import dev.rafthttp.PeerStatus.Encoding;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.fixture.TestStatuses;
 import dev.rafthttp.internal.peer.common.Acknowledgement;
 import dev.rafthttp.internal.peer.common.Batch;
 import dev.rafthttp.internal.peer.common.Extensions;
@@ -61,7 +61,13 @@ class BlockStreamTest {
 
         long frameBytes = 2L * Long.BYTES + SMALL.getSerializedSize() + LARGE.getSerializedSize();
         assertThat(harness.status(Lane.MESSAGE).encoding())
-                .isEqualTo(new Encoding(0, 0, true, Optional.of("deflate"), frameBytes, sink.bytes().length, 0));
+                .isEqualTo(TestStatuses.lane(lane -> {
+                            lane.checksums = true;
+                            lane.compression = Optional.of("deflate");
+                            lane.bytesBefore = frameBytes;
+                            lane.bytesAfter = sink.bytes().length;
+                        })
+                        .encoding());
     }
 
     @Test

@@ -28,7 +28,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -78,7 +77,7 @@ class PeerReceiveTest {
         receiver.receive(frames(heartbeat(1)));
 
         assertThat(harness.processed()).containsExactly("MsgHeartbeat 1");
-        assertThat(harness.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.PROPOSALS_FULL, 903L));
+        assertThat(harness.peer.status().inboundDropped()).containsExactly(entry(DropReason.PROPOSALS_FULL, 903L));
         assertThat(receiver.delivered()).isEqualTo(4098);
         assertThat(receiver.rejected()).isEqualTo(903);
     }
@@ -132,7 +131,7 @@ class PeerReceiveTest {
         harness.settle();
 
         assertThat(harness.processed()).containsExactly("MsgProp 1");
-        assertThat(harness.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.CLOSED, 2L));
+        assertThat(harness.peer.status().inboundDropped()).containsExactly(entry(DropReason.CLOSED, 2L));
     }
 
     @Test
@@ -184,7 +183,7 @@ class PeerReceiveTest {
         harness.settle();
 
         assertThat(harness.processed()).isEmpty();
-        assertThat(harness.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.CLOSED, 1L));
+        assertThat(harness.peer.status().inboundDropped()).containsExactly(entry(DropReason.CLOSED, 1L));
     }
 
     @Test
@@ -218,8 +217,11 @@ class PeerReceiveTest {
                                     + " (local member 1, message stream from peer 2): from_mismatch");
         }
         assertThat(harness.processed()).containsExactly("MsgHeartbeat 2");
-        assertThat(harness.status(Lane.MESSAGE).dropped())
+        assertThat(harness.peer.status().inboundDropped())
                 .containsOnly(entry(DropReason.TO_MISMATCH, 2L), entry(DropReason.FROM_MISMATCH, 1L));
+        assertThat(harness.status(Lane.MESSAGE).dropped())
+                .as("messages to the peer")
+                .isEmpty();
         assertThat(harness.metrics.count("dropped", Lane.MESSAGE, MessageType.MsgVoteResp, DropReason.TO_MISMATCH))
                 .isEqualTo(2);
         // Rejected messages are not acknowledged as delivered.
@@ -239,7 +241,7 @@ class PeerReceiveTest {
 
         assertThat(harness.processed()).isEmpty();
         assertThat(receiver.delivered()).isZero();
-        assertThat(harness.status(Lane.MESSAGE).dropped())
+        assertThat(harness.peer.status().inboundDropped())
                 .containsOnly(
                         entry(DropReason.LOCAL_TYPE, 1L),
                         entry(DropReason.EMPTY, 1L),
@@ -253,7 +255,7 @@ class PeerReceiveTest {
         receiver.receive(msgAppFrames(heartbeat(1), app(1)));
 
         assertThat(harness.processed()).containsExactly("MsgApp 1");
-        assertThat(harness.status(Lane.MSGAPP).dropped()).containsExactly(entry(DropReason.WRONG_LANE, 1L));
+        assertThat(harness.peer.status().inboundDropped()).containsExactly(entry(DropReason.WRONG_LANE, 1L));
     }
 
     @Test
@@ -387,8 +389,6 @@ class PeerReceiveTest {
         assertThat(harness.raft.processed()).hasSize(enabled ? 2 : 1).endsWith(fromPeer(heartbeat(1)));
         assertThat(receiver.delivered()).isEqualTo(enabled ? 2 : 1);
         assertThat(receiver.rejected()).isEqualTo(enabled ? 0 : 1);
-        assertThat(Objects.requireNonNull(peer.status().lanes().get(Lane.MESSAGE))
-                        .dropped())
-                .isEqualTo(enabled ? Map.of() : Map.of(DropReason.UNKNOWN_TYPE, 1L));
+        assertThat(peer.status().inboundDropped()).isEqualTo(enabled ? Map.of() : Map.of(DropReason.UNKNOWN_TYPE, 1L));
     }
 }

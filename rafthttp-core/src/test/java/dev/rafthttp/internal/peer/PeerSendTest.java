@@ -244,7 +244,7 @@ class PeerSendTest {
 
         assertThat(etcd.status(Lane.PIPELINE).sent()).isEqualTo(4);
         assertThat(etcd.status(Lane.PIPELINE).queuedMessages()).isEqualTo(64);
-        assertThat(etcd.status(Lane.PIPELINE).dropped()).containsExactly(entry(DropReason.NO_ROUTE, 32L));
+        assertThat(etcd.status(Lane.PIPELINE).dropped()).containsExactly(entry(DropReason.QUEUE_FULL, 32L));
     }
 
     @Test

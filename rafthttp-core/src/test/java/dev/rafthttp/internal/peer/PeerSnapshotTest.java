@@ -97,7 +97,7 @@ class PeerSnapshotTest {
         assertThat(pipeline.sent()).isEqualTo(3);
         assertThat(pipeline.delivered()).isEqualTo(1);
         assertThat(pipeline.inDoubt()).isEqualTo(1);
-        assertThat(pipeline.dropped()).isEqualTo(Map.of(DropReason.REFUSED, 1L, DropReason.UNREACHABLE, 1L));
+        assertThat(pipeline.dropped()).isEqualTo(Map.of(DropReason.REJECTED, 1L, DropReason.UNREACHABLE, 1L));
         assertThat(harness.metrics.count("sent", Lane.PIPELINE, MessageType.MsgSnap))
                 .isEqualTo(3);
         assertThat(harness.metrics.count("inDoubt", Lane.PIPELINE)).isEqualTo(1);

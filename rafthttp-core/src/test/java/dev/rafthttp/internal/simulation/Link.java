@@ -195,7 +195,7 @@ final class Link implements PeerListener {
             return;
         }
         dropped++;
-        rejectedPosts += reason == DropReason.REFUSED ? 1 : 0;
+        rejectedPosts += reason == DropReason.REJECTED ? 1 : 0;
         unaccounted -= countOf(type);
         checker.saw(reason.label());
         checker.changed(this);

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.DropReason;
-import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.memory.Quota;
@@ -339,7 +338,7 @@ class PipelineServletTest {
             assertThat(peer.readResponse().status()).isEqualTo(204);
         }
         assertThat(member.processed).containsExactly(VOTE);
-        assertThat(member.dropped(Lane.PIPELINE)).containsExactly(Map.entry(DropReason.TO_MISMATCH, 1L));
+        assertThat(member.dropped()).containsExactly(Map.entry(DropReason.TO_MISMATCH, 1L));
     }
 
     @Test

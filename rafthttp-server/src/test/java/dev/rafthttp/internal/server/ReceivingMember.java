@@ -206,8 +206,8 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     }
 
     /** Returns the drop counts for peer 2, by reason. */
-    Map<DropReason, Long> dropped(Lane lane) {
-        return peers.get(PEER).status().lanes().get(lane).dropped();
+    Map<DropReason, Long> dropped() {
+        return peers.get(PEER).status().inboundDropped();
     }
 
     void removePeer(MemberId id) {

@@ -11,7 +11,6 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
-import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.fixture.TestReceiver;
@@ -384,7 +383,7 @@ class SnapshotServletTest {
 
         DialingPeer.exchange(member, withLength(body.length), body);
 
-        assertThat(member.dropped(Lane.PIPELINE)).containsExactly(Map.entry(DropReason.TO_MISMATCH, 1L));
+        assertThat(member.dropped()).containsExactly(Map.entry(DropReason.TO_MISMATCH, 1L));
         assertThat(member.snapshotOutcomes).isEmpty();
         assertNothingAccepted();
     }

@@ -313,7 +313,7 @@ class SidecarDashboardIT extends SidecarFixture {
                                         .build(),
                                 BodyHandlers.ofString())
                         .body())
-                .contains("rafthttp_refused_requests_total{status=\"401\"} 1.0");
+                .contains("rafthttp_rejected_api_requests_total{status=\"401\"} 1.0");
     }
 
     @Test

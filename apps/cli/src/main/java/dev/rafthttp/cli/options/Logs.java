@@ -12,11 +12,14 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
+import dev.rafthttp.MemberId;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -67,7 +70,7 @@ public final class Logs {
 
     static void configure(Format format, Level level) {
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
-        AsyncAppender async = new AsyncAppender();
+        AsyncAppender async = new NamingAppender();
         async.setContext(context);
         async.setName(ASYNC);
         async.setQueueSize(QUEUE_LINES);
@@ -78,6 +81,14 @@ public final class Logs {
         async.addAppender(stderr(context, format));
         async.start();
         install(context, async, level);
+    }
+
+    /** Has the log give each member's name beside its ID from now on. The function must not block. */
+    public static void nameMembers(Function<MemberId, Optional<String>> names) {
+        LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
+        if (context.getLogger(Logger.ROOT_LOGGER_NAME).getAppender(ASYNC) instanceof NamingAppender appender) {
+            appender.setNames(names);
+        }
     }
 
     /** Returns a thread whose log lines are discarded, as are those of all threads that descend from it. */

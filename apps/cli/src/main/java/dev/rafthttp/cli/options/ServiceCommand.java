@@ -37,6 +37,7 @@ public abstract class ServiceCommand implements Callable<Integer> {
         if (service == null) {
             return 0;
         }
+        Logs.nameMembers(service::nameOf);
         Shutdown.setGracePeriod(service.grace());
         try (service) {
             service.start();

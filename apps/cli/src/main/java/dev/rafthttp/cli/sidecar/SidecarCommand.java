@@ -5,9 +5,11 @@ import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.ListenAddresses;
 import dev.rafthttp.cli.options.LogOptions;
+import dev.rafthttp.cli.options.Logs;
 import dev.rafthttp.cli.options.ServiceCommand;
 import dev.rafthttp.sidecar.Sidecar;
 import dev.rafthttp.sidecar.SidecarOptions;
+import dev.rafthttp.sidecar.peers.MemberNames;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import picocli.CommandLine.Command;
@@ -53,6 +55,8 @@ public final class SidecarCommand extends ServiceCommand {
     protected Optional<Service> create(ListenAddresses listeners) throws InterruptedException {
         SidecarOptions options = arguments.options(listeners);
         log.apply();
+        // The sidecar logs its peers before it can be asked for their names.
+        Logs.nameMembers(new MemberNames(options.cluster().names())::find);
         arguments.peerTls().ifPresent(warmUp::include);
         if (!warmUp.await(stop)) {
             return Optional.empty();

@@ -6,6 +6,7 @@ import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
+import dev.rafthttp.cli.options.Logs;
 import dev.rafthttp.cli.options.OptionException;
 import dev.rafthttp.nemesis.TestCluster;
 import dev.rafthttp.nemesis.run.Verdict;
@@ -88,6 +89,7 @@ public final class TestClusterCommand implements Callable<Integer> {
             throw OptionException.because(PARENT, parent, "has exited, or is not an ancestor of this process");
         }
         log.apply();
+        Logs.nameMembers(id -> Optional.ofNullable(names.get(id)));
         if (!warmUp.await(stop)) {
             return 0;
         }

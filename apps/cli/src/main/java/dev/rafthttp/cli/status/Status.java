@@ -49,7 +49,7 @@ record Status(
 
     record Groups(Map<String, Integer> states) {}
 
-    record Peer(String id, Map<String, Lane> lanes) {}
+    record Peer(String id, Map<String, Lane> lanes, Map<String, Long> inboundDropped) {}
 
     record Lane(long sent, Map<String, Long> dropped) {}
 

@@ -17,6 +17,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +41,26 @@ final class StatusReport {
         members.add(List.of("MEMBER", "ID", "STATE", "MATCH", "LAG", "SENT", "DROPPED"));
         names.byId().keySet().stream().sorted(Comparator.comparing(names::of)).forEach(id -> members.add(row(id)));
         return (problems.isEmpty() ? healthy() : String.join("\n", problems)) + "\n\n" + table(summary()) + "\n"
-                + table(members);
+                + table(members) + inboundDrops();
+    }
+
+    /** The table counts only messages to each member, so those from a member get lines of their own. */
+    private String inboundDrops() {
+        Map<String, Map<String, Long>> bySender = new TreeMap<>();
+        peers().forEach(peer -> peer.inboundDropped()
+                .forEach((reason, count) -> bySender.computeIfAbsent(name(peer.id()), any -> new TreeMap<>())
+                        .merge(reason, count, Long::sum)));
+        StringBuilder lines = new StringBuilder(bySender.isEmpty() ? "" : "\n");
+        bySender.forEach((sender, counts) -> lines.append(counts.entrySet().stream()
+                .map(each -> each.getValue() + " " + Terminal.oneLine(each.getKey()))
+                .collect(Collectors.joining(", ", "Received from " + sender + " and dropped: ", "\n"))));
+        return lines.toString();
+    }
+
+    /** Returns the peers of a sidecar, or of all members of a test cluster. */
+    private Stream<Status.Peer> peers() {
+        return Stream.concat(
+                streamOf(status.peers()), streamOf(status.members()).flatMap(each -> streamOf(each.peers())));
     }
 
     private String healthy() {
@@ -136,11 +156,7 @@ final class StatusReport {
 
     private Stream<Lane> trafficTo(String id) {
         return Stream.concat(
-                Stream.concat(
-                                streamOf(status.peers()),
-                                streamOf(status.members()).flatMap(each -> streamOf(each.peers())))
-                        .filter(peer -> peer.id().equals(id))
-                        .flatMap(peer -> peer.lanes().values().stream()),
+                peers().filter(peer -> peer.id().equals(id)).flatMap(peer -> peer.lanes().values().stream()),
                 streamOf(status.directions())
                         .filter(direction -> direction.to().equals(id))
                         .flatMap(direction -> direction.types().values().stream())

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.read.ListAppender;
 import ch.qos.logback.core.spi.FilterReply;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -17,9 +19,14 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -81,6 +88,42 @@ class LogsTest {
         assertThat(result.stderr().lines()).singleElement().asString().endsWith("WARN  [main] early wrong");
         assertThat(result.stdout()).isEmpty();
         assertThat(result.status()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            lost peer 1: reset; 1 message of member 2  | lost peer one$ (1): reset; 1 message of member 2
+            from 8e9e05c52164694d to [8e9e05c52164694d] | from two (8e9e05c52164694d) to [two (8e9e05c52164694d)]
+            peer 1.2.3.4:5, peer 1:80, peer 1 (3), peer 3 | peer 1.2.3.4:5, peer 1:80, peer 1 (3), peer 3
+            peer two (8e9e05c52164694d), /a/8e9e05c52164694d | peer two (8e9e05c52164694d), /a/8e9e05c52164694d
+            """)
+    void shouldAddNameOnlyToMemberIds(String message, String expected) {
+        Map<String, String> names = Map.of("1", "one$", "8e9e05c52164694d", "two", "3", "3");
+        NamingAppender appender = new NamingAppender();
+        appender.setNames(id -> Optional.ofNullable(names.get(id.toString())));
+
+        assertThat(appender.withNames(message)).isEqualTo(expected);
+    }
+
+    @Test
+    void shouldKeepRestOfLineWhenAddingName() {
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        NamingAppender appender = new NamingAppender();
+        appender.setContext(CONTEXT);
+        appender.addAppender(lines);
+        appender.setMaxFlushTime(0);
+        appender.setNames(id -> Optional.of("{}"));
+        appender.start();
+        LoggingEvent event = event("1 is unreachable");
+
+        appender.doAppend(event);
+        appender.stop();
+
+        for (boolean json : List.of(false, true)) {
+            assertThat(line((LoggingEvent) lines.list.get(0), json))
+                    .isEqualTo(line(event, json).replace("peer 1", "peer {} (1)"));
+        }
     }
 
     @Test

@@ -60,6 +60,18 @@ class StatusReportTest {
     }
 
     @Test
+    void shouldListInboundDropsApartFromMessagesToMember() {
+        StatusReport report = new StatusReport(JsonParser.parseString("""
+                {cluster: cafe, member: '1', name: a, problems: [],
+                 raft: {state: unknown, unreachable: [], followers: [], elections: []},
+                 peers: [{id: '2', name: b, lanes: {message: {sent: 0, dropped: {}}},
+                          inboundDropped: {to_mismatch: 3, empty: 1}}]}
+                """).getAsJsonObject());
+
+        assertThat(report.text()).endsWith(" 0     0\n\nReceived from b and dropped: 1 empty, 3 to_mismatch\n");
+    }
+
+    @Test
     void shouldOmitUnknownFieldsWhenNoMessagesWereSeen() {
         StatusReport report = report("", "state: unknown, unreachable: [], followers: [], elections: []");
 

@@ -49,7 +49,7 @@ public record Route(Kind kind, String target, Optional<Rejection> rejection) {
      * @param reason the cause to log
      * @param allow the value of the {@code Allow} header, if the method was rejected
      */
-    public record Rejection(RejectionReason refusal, String reason, Optional<String> allow) {
+    public record Rejection(RejectionReason kind, String reason, Optional<String> allow) {
         /**
          * Logs the rejection, and responds in the format of Go's {@code http.Error}, as etcd does.
          *
@@ -61,18 +61,17 @@ public record Route(Kind kind, String target, Optional<Rejection> rejection) {
                     "rejected a request from {} to member {}: {} ({})",
                     Request.getRemoteAddr(request),
                     member,
-                    refusal.text(),
+                    kind.text(),
                     reason);
-            response.setStatus(refusal.status());
+            response.setStatus(kind.status());
             allow.ifPresent(method -> response.getHeaders().put(HttpHeader.ALLOW, method));
             response.getHeaders().put(HttpHeader.CONTENT_TYPE, "text/plain;charset=utf-8");
             response.getHeaders().put("X-Content-Type-Options", "nosniff");
-            Content.Sink.write(
-                    response, true, refusal.text() + "\n", Rejections.lingering(request, response, callback));
+            Content.Sink.write(response, true, kind.text() + "\n", Rejections.lingering(request, response, callback));
         }
     }
 
-    static Route rejected(RejectionReason refusal, String reason) {
-        return new Route(Kind.REJECTED, "", Optional.of(new Rejection(refusal, reason, Optional.empty())));
+    static Route rejected(RejectionReason kind, String reason) {
+        return new Route(Kind.REJECTED, "", Optional.of(new Rejection(kind, reason, Optional.empty())));
     }
 }

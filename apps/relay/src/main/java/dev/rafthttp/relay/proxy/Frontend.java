@@ -155,12 +155,12 @@ final class Frontend implements AutoCloseable {
         return Selectors.of("frontend", jetty);
     }
 
-    Map<String, Long> refusedConnections() {
+    Map<String, Long> rejectedPeerConnections() {
         return peers.rejectedConnections();
     }
 
     /** Returns the number of error responses (400 and above) for each status code. */
-    Map<Integer, Long> refusedRequests() {
+    Map<Integer, Long> rejectedPeerRequests() {
         return peers.rejectedRequests();
     }
 

@@ -270,10 +270,9 @@ public final class MemberProxies implements AutoCloseable {
         }
         events.memberPut(member, proxy == null);
         LOG.info(
-                "{} member {} ({}): frontends {}, next hop {}{}",
+                "{} member {}: frontends {}, next hop {}{}",
                 proxy == null ? "added" : "updated",
                 member.id(),
-                member.name(),
                 member.frontends(),
                 member.nextHop(),
                 member.learner() ? ", learner" : "");
@@ -304,7 +303,7 @@ public final class MemberProxies implements AutoCloseable {
         verifier.forget(member);
         if (proxy != null) {
             proxy.close();
-            LOG.info("removed member {} ({})", member, proxy.member().name());
+            LOG.info("removed member {}", member);
         }
         if (isFirst) {
             events.memberRemoved(removal);

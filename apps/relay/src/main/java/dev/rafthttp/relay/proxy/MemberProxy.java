@@ -274,13 +274,13 @@ public final class MemberProxy implements AutoCloseable {
     }
 
     /** Returns the number of connections that were closed for exceeding a limit, grouped by reason. */
-    public Map<String, Long> refusedConnections() {
-        return frontend.refusedConnections();
+    public Map<String, Long> rejectedPeerConnections() {
+        return frontend.rejectedPeerConnections();
     }
 
     /** Returns the number of error responses (400 and above) for each status code. */
-    public Map<Integer, Long> refusedRequests() {
-        return frontend.refusedRequests();
+    public Map<Integer, Long> rejectedPeerRequests() {
+        return frontend.rejectedPeerRequests();
     }
 
     @Override

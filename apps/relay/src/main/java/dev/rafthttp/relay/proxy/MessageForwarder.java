@@ -157,7 +157,7 @@ final class MessageForwarder implements SnapshotFileCallback {
         if (failure == null) {
             counts.out(type, 1);
         } else if (Failures.cause(failure).getCause() instanceof RejectionResponse response && response.isDefinite()) {
-            counts.dropped(type, DropReason.REFUSED.label());
+            counts.dropped(type, DropReason.REJECTED.label());
         } else if (isWritten) {
             counts.out(type, 1);
             counts.inDoubt(1);

@@ -83,7 +83,7 @@ public final class RelayEvents implements Coupling.Listener {
         rejections = new Coalescer<>(
                 COALESCE_INTERVAL.toMillis(),
                 (rejection, count, total, reason) -> rejected.add(
-                        rejection.isDuplicateMember() ? "duplicate-member" : "request-refused",
+                        rejection.isDuplicateMember() ? "duplicate-member" : "request-rejected",
                         rejection.toString(),
                         new RequestRejected(
                                 rejection.frontend(),

@@ -126,7 +126,7 @@ public final class Traffic {
             } else {
                 out.dropped(type, reason.label());
             }
-            if (type == MessageType.MsgSnap && reason == DropReason.REFUSED) {
+            if (type == MessageType.MsgSnap && reason == DropReason.REJECTED) {
                 out.snapshotRejected();
             }
         }

@@ -6,16 +6,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The names under which the tools show the members: those that the node states, or else those in the options. They need
  * not be unique, and must never be used for an access check. Thread-safe.
  */
 public final class MemberNames {
-    private static final Logger LOG = LoggerFactory.getLogger(MemberNames.class);
-
     /** Enough for a UUID, or for a typical host name with a port. */
     private static final int MAX_CHARACTERS = 64;
 
@@ -27,15 +23,9 @@ public final class MemberNames {
         names = merge(Map.of());
     }
 
-    /** Replaces the names that the node has stated. Logs the new ones, because the transport logs only IDs. */
+    /** Replaces the names that the node has stated. */
     void state(Map<MemberId, String> stated) {
-        Map<MemberId, String> next = merge(stated);
-        next.forEach((id, name) -> {
-            if (!name.equals(names.get(id))) {
-                LOG.info("member {} is named {}", id, name);
-            }
-        });
-        names = next;
+        names = merge(stated);
     }
 
     private Map<MemberId, String> merge(Map<MemberId, String> stated) {

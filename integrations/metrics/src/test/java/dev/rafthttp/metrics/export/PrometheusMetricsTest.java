@@ -11,6 +11,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotProgress.State;
+import dev.rafthttp.fixture.TestStatuses;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
@@ -25,8 +26,6 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.UnknownSnapshot;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -169,8 +168,11 @@ class PrometheusMetricsTest {
     }
 
     private static SnapshotProgress snapshot(boolean outbound, State state, long bytes, long rate) {
-        return new SnapshotProgress(
-                outbound, 0, 1, 1, state, bytes, OptionalLong.of(1_000), rate, Map.of(), Optional.empty());
+        return TestStatuses.snapshot(outbound, state, snapshot -> {
+            snapshot.bytes = bytes;
+            snapshot.totalBytes = OptionalLong.of(1_000);
+            snapshot.bytesPerSecond = rate;
+        });
     }
 
     @Test
@@ -216,7 +218,7 @@ class PrometheusMetricsTest {
                 for (int message = 0; message < each; message++) {
                     b.sent(Lane.PIPELINE, MessageType.MsgSnap, 1, 3);
                     b.onEvent(
-                            Statuses.drop(Direction.OUTBOUND, Lane.PIPELINE, MessageType.MsgSnap, DropReason.REFUSED));
+                            Statuses.drop(Direction.OUTBOUND, Lane.PIPELINE, MessageType.MsgSnap, DropReason.REJECTED));
                 }
             });
             thread.start();

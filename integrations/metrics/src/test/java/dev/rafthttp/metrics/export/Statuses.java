@@ -1,6 +1,5 @@
 package dev.rafthttp.metrics.export;
 
-import dev.rafthttp.Dialect;
 import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
@@ -10,6 +9,7 @@ import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.SnapshotProgress;
+import dev.rafthttp.fixture.TestStatuses;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
@@ -26,33 +26,18 @@ final class Statuses {
 
     /** Starts an active peer with three queued messages in each lane. */
     static PeerListener start(TransportListener transport, MemberId id, SnapshotProgress... snapshots) {
-        LaneStatus lane = new LaneStatus(
-                true,
-                false,
-                3,
-                300,
-                2,
-                10,
-                8,
-                0,
-                Map.of(),
-                0,
-                0,
-                Optional.empty(),
-                new PeerStatus.Encoding(9, 1, false, Optional.empty(), 0, 0, 0));
-        PeerStatus status = new PeerStatus(
-                id,
-                List.of(),
-                Dialect.PUSH,
-                Optional.of(Instant.EPOCH),
-                Optional.empty(),
-                false,
-                Map.of(Lane.MSGAPP, lane, Lane.MESSAGE, lane, Lane.PIPELINE, lane),
-                0,
-                0,
-                Optional.of(new ProbeStatus(true, 1_000, -2_000_000)),
-                List.of(snapshots),
-                Optional.empty());
+        LaneStatus lane = TestStatuses.lane(fields -> {
+            fields.attached = true;
+            fields.queuedMessages = 3;
+            fields.compactFrames = 9;
+            fields.fullFrames = 1;
+        });
+        PeerStatus status = TestStatuses.peer(id, fields -> {
+            fields.activeSince = Optional.of(Instant.EPOCH);
+            fields.lanes = Map.of(Lane.MSGAPP, lane, Lane.MESSAGE, lane, Lane.PIPELINE, lane);
+            fields.probe = Optional.of(new ProbeStatus(true, 1_000, -2_000_000));
+            fields.snapshots = List.of(snapshots);
+        });
         PeerListener peer = transport.forPeer(id);
         peer.onEvent(new PeerEvent.Started(() -> status));
         return peer;

@@ -1,6 +1,8 @@
 package dev.rafthttp.admin.config;
 
+import dev.rafthttp.MemberId;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * A sidecar or relay that can be started, drained and closed. Must be started only once, and closed by the thread that
@@ -28,6 +30,9 @@ public interface Service extends AutoCloseable {
      * #drain}, and then to wait for in-flight messages in {@link #close}.
      */
     Duration grace();
+
+    /** Returns the name under which the status shows a member, if it has one. Does not block. */
+    Optional<String> nameOf(MemberId member);
 
     @Override
     void close();

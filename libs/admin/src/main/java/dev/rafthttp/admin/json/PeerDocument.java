@@ -1,6 +1,7 @@
 package dev.rafthttp.admin.json;
 
 import dev.rafthttp.Dialect;
+import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
@@ -26,6 +27,7 @@ public record PeerDocument(
         Optional<Boolean> remote,
         Optional<Instant> activeSince,
         long received,
+        Map<DropReason, Long> inboundDropped,
         long impersonated,
         Map<Lane, LaneStatus> lanes,
         Optional<Long> probeRoundTripNanos,
@@ -41,6 +43,7 @@ public record PeerDocument(
                 Optional.of(true).filter(any -> peer.remote()),
                 peer.activeSince(),
                 peer.received(),
+                peer.inboundDropped(),
                 peer.impersonated(),
                 peer.lanes(),
                 peer.probe().filter(ProbeStatus::healthy).map(ProbeStatus::roundTripNanos),

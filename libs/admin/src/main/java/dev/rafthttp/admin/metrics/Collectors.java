@@ -79,9 +79,9 @@ public final class Collectors {
     }
 
     /** Creates the counter for peer port connections that were closed because of a limit. */
-    public static Collector refusedConnections(Supplier<? extends Map<String, Long>> byReason) {
+    public static Collector rejectedPeerConnections(Supplier<? extends Map<String, Long>> byReason) {
         return counter(
-                "rafthttp_refused_connections_total",
+                "rafthttp_rejected_peer_connections_total",
                 "Number of incoming peer connections closed because a limit was exceeded",
                 counts -> byReason.get().forEach((reason, connections) -> counts.add(connections, reason)),
                 "reason");

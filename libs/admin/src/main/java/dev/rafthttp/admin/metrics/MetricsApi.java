@@ -52,7 +52,7 @@ public final class MetricsApi {
         registry.register(new RaftMetrics(raft));
         others.forEach(registry::register);
         registry.register(Collectors.counter(
-                "rafthttp_refused_requests_total",
+                "rafthttp_rejected_api_requests_total",
                 "Rejected HTTP API requests",
                 counts -> rejected.forEach((status, requests) -> counts.add(requests, String.valueOf(status))),
                 "status"));

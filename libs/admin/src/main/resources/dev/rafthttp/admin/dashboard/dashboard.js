@@ -188,6 +188,9 @@ function showLink() {
   if (link.droppedSum > 0) {
     facts.push(`dropped: ${reasons(link.dropped)}`);
   }
+  if (Object.keys(link.inboundDropped).length > 0) {
+    facts.push(`received from ${to} and dropped: ${reasons(link.inboundDropped)}`);
+  }
   if (link.bytesBefore > 0) {
     facts.push(`compression ${saved(link)}`);
   }

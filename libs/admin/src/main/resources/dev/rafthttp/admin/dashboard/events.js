@@ -15,7 +15,7 @@ const MARGIN_MILLIS = 6000;
 const SUBJECTS = {
   "lane-detached": (e) => ["lane", ...[e.from, e.to].sort()],
   "message-dropped": (e) => ["drop", e.from, e.to, e.type, e.reason],
-  "request-refused": (e) => ["rejection", e.frontend, e.from, e.request, e.status],
+  "request-rejected": (e) => ["rejection", e.frontend, e.from, e.request, e.status],
   "duplicate-member": (e) => ["duplicate", e.from],
 };
 
@@ -28,7 +28,7 @@ export function forgetEvents() {
 
 export function addEvent(kind, data, id) {
   // Skip "peer unreachable" rejections, which a relay emits for every stream request during an outage.
-  if (!OUTAGE_EVENTS.has(kind) && !(kind === "request-refused" && data.reason === "peer unreachable")) {
+  if (!OUTAGE_EVENTS.has(kind) && !(kind === "request-rejected" && data.reason === "peer unreachable")) {
     recent.unshift({
       key: (SUBJECTS[kind]?.(data) ?? [kind, id]).join(),
       kind,
@@ -40,7 +40,7 @@ export function addEvent(kind, data, id) {
 }
 
 function isPartOf({ kind, data, at }, { member, started, ended }) {
-  const isSymptom = kind === "lane-detached" || (kind === "request-refused" && data.status >= 500);
+  const isSymptom = kind === "lane-detached" || (kind === "request-rejected" && data.status >= 500);
   const isDuring = at >= Date.parse(started) - MARGIN_MILLIS && (!ended || at <= Date.parse(ended) + MARGIN_MILLIS);
   return isSymptom && isDuring && [data.from, data.to, data.frontend].includes(member);
 }

@@ -32,7 +32,7 @@ function withPosts(lanes, traffic) {
     dropped: types.reduce((all, type) => addTo(all, type.dropped), {}),
   };
   // Cap each lane's counts at the link's totals. A lane's counts can exceed the totals because the counters are not
-  // read atomically, and because a lane also counts drops in the opposite direction.
+  // read atomically.
   const take = (counts, key, most) => {
     const taken = Math.min(most, counts[key] ?? 0);
     counts[key] = (counts[key] ?? 0) - taken;
@@ -83,6 +83,8 @@ function link(from, peer, traffic) {
     inDoubt: sum(lanes.map((lane) => lane.inDoubt)),
     dropped,
     droppedSum: sum(Object.values(dropped)),
+    // A relay shows these on the link in the opposite direction.
+    inboundDropped: traffic ? {} : peer.inboundDropped,
     ...bytesOf(lanes.map((lane) => lane.encoding)),
     mismatches: sum(lanes.map((lane) => lane.encoding.checksumMismatches)),
     // In etcd's dialect, only probes measure the round-trip time.

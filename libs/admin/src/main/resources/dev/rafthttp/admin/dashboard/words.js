@@ -144,7 +144,7 @@ const SENTENCES = {
     "warn",
     `The ${e.lane} stream from ${name(e.from)} to ${name(e.to)} disconnected${e.reason ? `: ${e.reason}` : ""}`,
   ],
-  "request-refused": (e, name) => [
+  "request-rejected": (e, name) => [
     "warn",
     `The frontend for ${name(e.frontend)} rejected a ${e.request} request${e.from ? ` from ${name(e.from)}` : ""}` +
       ` with status ${e.status}${e.total > 1 ? ` (${count(e.total)} times)` : ""}: ${e.reason}`,

@@ -14,6 +14,7 @@ import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotProgress.State;
+import dev.rafthttp.fixture.TestStatuses;
 import java.net.URI;
 import java.time.Instant;
 import java.util.List;
@@ -48,59 +49,54 @@ class DocumentsTest {
 
     @Test
     void shouldSerializePeerWithApiFieldNames() {
-        LaneStatus lane = new LaneStatus(
-                false,
-                false,
-                1,
-                2,
-                11,
-                3,
-                4,
-                5,
-                Map.of(DropReason.QUEUE_FULL, 6L),
-                7,
-                8,
-                Optional.of(new LaneFailure(NOW, "connection refused")),
-                new PeerStatus.Encoding(2, 1, true, Optional.of("zstd"), 100, 9, 1));
-        PeerStatus peer = new PeerStatus(
-                MemberId.parse("b"),
-                List.of(URI.create("http://10.0.0.2:2380")),
-                Dialect.ETCD,
-                Optional.of(NOW),
-                Optional.empty(),
-                false,
-                Map.of(Lane.MSGAPP, lane),
-                9,
-                10,
-                Optional.of(new ProbeStatus(true, 60, 0)),
-                List.of(
-                        new SnapshotProgress(
-                                true,
-                                0,
-                                2,
-                                -1,
-                                State.TRANSFERRING,
-                                100,
-                                OptionalLong.of(400),
-                                200,
-                                Map.of(RetryReason.UPLOAD_LOST, 3),
-                                Optional.of("restarted")),
-                        new SnapshotProgress(
-                                false,
-                                0,
-                                1,
-                                7,
-                                State.RESUMING,
-                                0,
-                                OptionalLong.empty(),
-                                0,
-                                Map.of(),
-                                Optional.empty())),
-                Optional.empty());
+        LaneStatus lane = TestStatuses.lane(fields -> {
+            fields.queuedMessages = 1;
+            fields.queuedBytes = 2;
+            fields.inFlight = 11;
+            fields.sent = 3;
+            fields.delivered = 4;
+            fields.inDoubt = 5;
+            fields.dropped = Map.of(DropReason.QUEUE_FULL, 6L);
+            fields.roundTripP50Nanos = 7;
+            fields.roundTripP99Nanos = 8;
+            fields.lastFailure = Optional.of(new LaneFailure(NOW, "connection refused"));
+            fields.compactFrames = 2;
+            fields.fullFrames = 1;
+            fields.checksums = true;
+            fields.compression = Optional.of("zstd");
+            fields.bytesBefore = 100;
+            fields.bytesAfter = 9;
+            fields.checksumMismatches = 1;
+        });
+        SnapshotProgress outbound = TestStatuses.snapshot(true, State.TRANSFERRING, fields -> {
+            fields.term = 2;
+            fields.index = -1;
+            fields.bytes = 100;
+            fields.totalBytes = OptionalLong.of(400);
+            fields.bytesPerSecond = 200;
+            fields.retries = Map.of(RetryReason.UPLOAD_LOST, 3);
+            fields.lastError = Optional.of("restarted");
+        });
+        SnapshotProgress inbound = TestStatuses.snapshot(false, State.RESUMING, fields -> {
+            fields.term = 1;
+            fields.index = 7;
+        });
+        PeerStatus peer = TestStatuses.peer(MemberId.parse("b"), fields -> {
+            fields.urls = List.of(URI.create("http://10.0.0.2:2380"));
+            fields.dialect = Dialect.ETCD;
+            fields.activeSince = Optional.of(NOW);
+            fields.lanes = Map.of(Lane.MSGAPP, lane);
+            fields.received = 9;
+            fields.inboundDropped = Map.of(DropReason.TO_MISMATCH, 12L);
+            fields.impersonated = 10;
+            fields.probe = Optional.of(new ProbeStatus(true, 60, 0));
+            fields.snapshots = List.of(outbound, inbound);
+        });
 
         assertThat(line(PeerDocument.of(peer, Optional.of("bert"))))
                 .isEqualTo("{\"id\":\"b\",\"urls\":[\"http://10.0.0.2:2380\"],\"dialect\":\"etcd\","
-                        + "\"activeSince\":\"2026-11-30T20:00:00Z\",\"received\":9,\"impersonated\":10,"
+                        + "\"activeSince\":\"2026-11-30T20:00:00Z\",\"received\":9,"
+                        + "\"inboundDropped\":{\"to_mismatch\":12},\"impersonated\":10,"
                         + "\"lanes\":{\"msgapp\":{"
                         + "\"attached\":false,\"batched\":false,\"queuedMessages\":1,\"queuedBytes\":2,\"inFlight\":11,"
                         + "\"sent\":3,\"delivered\":4,"

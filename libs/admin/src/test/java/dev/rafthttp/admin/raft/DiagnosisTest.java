@@ -4,7 +4,6 @@ import static dev.rafthttp.raftpb.MessageType.MsgHeartbeat;
 import static dev.rafthttp.raftpb.MessageType.MsgVote;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
@@ -13,6 +12,7 @@ import dev.rafthttp.TlsStatus;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.diagnosis.Diagnosis;
 import dev.rafthttp.admin.diagnosis.Problem;
+import dev.rafthttp.fixture.TestStatuses;
 import dev.rafthttp.internal.protocol.Protocol;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,8 +38,7 @@ class DiagnosisTest extends ObserverFixture {
     @CsvSource({"2, 0", "3, 1"})
     void shouldWarnOnlyWhenMemoryPressureIsSustained(int seconds, int warnings) {
         commit(0, A, 2, 5, B, C);
-        var transport =
-                new TransportStatus(A, new ClusterId(1), List.of(), memory(seconds), Optional.empty(), TlsStatus.NONE);
+        var transport = TestStatuses.transport(A, List.of(), memory(seconds));
 
         assertThat(diagnosis.problems(observer.status(), List.of(transport)))
                 .hasSize(warnings)
@@ -131,17 +130,13 @@ class DiagnosisTest extends ObserverFixture {
     @Test
     void shouldWarnWhenMessageSizeLimitsDifferSignificantly() {
         commit(0, A, 2, 5, B, C);
-        PeerStatus.LaneStatus lane = new PeerStatus.LaneStatus(
-                true, false, 0, 0, 0, 0, 0, 0, Map.of(), 0, 0, Optional.empty(), PeerStatus.Encoding.NONE);
+        PeerStatus.LaneStatus lane = TestStatuses.lane(fields -> fields.attached = true);
         Map<Lane, PeerStatus.LaneStatus> lanes = Map.of(Lane.MSGAPP, lane, Lane.MESSAGE, lane);
         List<PeerStatus> peers = List.of(
                 status(B, lanes, Optional.of(new PeerStatus.MessageLimits(1000, 500))),
                 status(C, lanes, Optional.of(new PeerStatus.MessageLimits(1000, 990))));
 
-        assertThat(diagnosis.problems(
-                        observer.status(),
-                        List.of(new TransportStatus(
-                                A, new ClusterId(1), peers, memory(0), Optional.empty(), TlsStatus.NONE))))
+        assertThat(diagnosis.problems(observer.status(), List.of(TestStatuses.transport(A, peers, memory(0)))))
                 .containsExactly(new Problem(
                         "limits_differ",
                         "warning",
@@ -153,10 +148,12 @@ class DiagnosisTest extends ObserverFixture {
     @CsvSource({"false, 1", "true, 0"})
     void shouldReportDialectMismatchUntilStreamOpens(boolean isAttached, int problems) {
         var failure = Optional.of(new PeerStatus.LaneFailure(Instant.EPOCH, Protocol.dialectMismatch(Dialect.PUSH)));
-        var lane = new PeerStatus.LaneStatus(
-                isAttached, false, 0, 0, 0, 0, 0, 0, Map.of(), 0, 0, failure, PeerStatus.Encoding.NONE);
+        var lane = TestStatuses.lane(fields -> {
+            fields.attached = isAttached;
+            fields.lastFailure = failure;
+        });
         List<PeerStatus> peers = List.of(status(B, Map.of(Lane.MSGAPP, lane, Lane.MESSAGE, lane), Optional.empty()));
-        var transport = new TransportStatus(A, new ClusterId(1), peers, memory(0), Optional.empty(), TlsStatus.NONE);
+        var transport = TestStatuses.transport(A, peers, memory(0));
 
         assertThat(diagnosis.problems(observer.status(), List.of(transport)))
                 .filteredOn(problem -> problem.message().contains("uses push and its peer uses etcd"))

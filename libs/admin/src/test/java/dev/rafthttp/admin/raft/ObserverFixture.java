@@ -3,10 +3,10 @@ package dev.rafthttp.admin.raft;
 import static dev.rafthttp.raftpb.MessageType.MsgApp;
 import static dev.rafthttp.raftpb.MessageType.MsgAppResp;
 
-import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
+import dev.rafthttp.fixture.TestStatuses;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
@@ -53,19 +53,10 @@ abstract class ObserverFixture {
 
     static PeerStatus status(
             MemberId peer, Map<Lane, PeerStatus.LaneStatus> lanes, Optional<PeerStatus.MessageLimits> limits) {
-        return new PeerStatus(
-                peer,
-                List.of(),
-                Dialect.PUSH,
-                Optional.empty(),
-                Optional.empty(),
-                false,
-                lanes,
-                0,
-                0,
-                Optional.empty(),
-                List.of(),
-                limits);
+        return TestStatuses.peer(peer, fields -> {
+            fields.lanes = lanes;
+            fields.maxMessageBytes = limits;
+        });
     }
 
     final void pass(long millis) {

@@ -47,7 +47,7 @@ public final class PendingEvents {
         boolean inDoubt = cause.getCause() instanceof RejectionResponse response && !response.isDefinite();
         addLoss(
                 new InternalEvent.PostFailed(envelope, cause, true, inDoubt),
-                cause instanceof FrameTooLargeException ? DropReason.TOO_LARGE : DropReason.REFUSED);
+                cause instanceof FrameTooLargeException ? DropReason.TOO_LARGE : DropReason.REJECTED);
     }
 
     /**

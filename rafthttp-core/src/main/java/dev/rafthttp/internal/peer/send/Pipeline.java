@@ -62,8 +62,7 @@ public final class Pipeline {
                 config.memory(),
                 config.capacities().pipelineQueue(),
                 clock::nanoTime,
-                (envelope, reason) -> events.dropped(
-                        Lane.PIPELINE, envelope, reason == DropReason.QUEUE_FULL ? DropReason.NO_ROUTE : reason));
+                (envelope, reason) -> events.dropped(Lane.PIPELINE, envelope, reason));
         this.maxInFlight = config.capacities().pipelineInFlight();
         this.poster = poster;
         this.urls = urls;

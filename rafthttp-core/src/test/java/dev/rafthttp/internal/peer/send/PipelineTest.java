@@ -164,7 +164,7 @@ class PipelineTest {
         poster.outcome(0).rejected(new PeerUnreachableException("500"));
 
         assertCounts(1, 0, 0);
-        assertThat(drops()).containsExactly(DropReason.REFUSED);
+        assertThat(drops()).containsExactly(DropReason.REJECTED);
         assertThat(stats.postsFailed).containsExactly(heartbeat(1));
         fixture.executor.runAll();
         assertThat(fixture.raft.removals()).isEmpty();
@@ -206,7 +206,7 @@ class PipelineTest {
 
         fixture.executor.runAll();
         assertThat(fixture.raft.removals()).containsExactly(removed);
-        assertThat(drops()).containsExactly(DropReason.REFUSED);
+        assertThat(drops()).containsExactly(DropReason.REJECTED);
     }
 
     @Test

@@ -7,7 +7,7 @@ public enum Section {
     MSGAPP_FRAMES("4. msgappv2 frames"),
     LIMITS("5. Limits and corrupt frames"),
     HEADERS("6. Requests and headers"),
-    CHECKS("7. Checks and refusals"),
+    CHECKS("7. Checks and rejections"),
     STREAMS("9. Streams"),
     ETCD_DIALECT("10. etcd's dialect"),
     PUSH_DIALECT("11. The push dialect"),

@@ -357,7 +357,7 @@ final class Scenario {
             PeerStatus status = sender.status();
             long written = sum(status, LaneStatus::sent);
             long inDoubt = sum(status, LaneStatus::inDoubt);
-            long rejected = sum(status, lane -> lane.dropped().getOrDefault(DropReason.REFUSED, 0L));
+            long rejected = sum(status, lane -> lane.dropped().getOrDefault(DropReason.REJECTED, 0L));
             long dropped = sum(status, lane -> lane.dropped().values().stream().reduce(0L, Long::sum));
             assertThat(written + dropped - rejected).as("%s", status).isEqualTo(sent.size());
             // Check delivery counts only in the push dialect, because the etcd dialect has no acknowledgments.
