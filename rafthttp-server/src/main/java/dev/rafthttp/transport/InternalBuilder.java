@@ -2,7 +2,7 @@ package dev.rafthttp.transport;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
@@ -15,7 +15,7 @@ final class InternalBuilder extends JettyRaftTransport.Builder implements Transp
     }
 
     @Override
-    public InternalBuilder hooks(TransportHooks hooks) {
+    public InternalBuilder hooks(RelayHooks hooks) {
         this.hooks = Optional.of(hooks);
         return this;
     }

@@ -15,10 +15,10 @@ import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.internal.config.Capacities;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.config.Timers;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportConfig.TlsContext;
-import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.memory.MemoryBudget;
@@ -230,7 +230,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private Dialect peerDialect = Dialect.PUSH;
         private @Nullable RemotePolicy remotePolicy;
         /** Present in the sidecar and the relay, whose callbacks are not decorated. */
-        Optional<TransportHooks> hooks = Optional.empty();
+        Optional<RelayHooks> hooks = Optional.empty();
 
         private boolean groups;
         private boolean unknownTypes;

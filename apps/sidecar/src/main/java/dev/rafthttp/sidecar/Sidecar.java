@@ -14,7 +14,7 @@ import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.internal.access.Internals;
-import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
@@ -225,7 +225,7 @@ public final class Sidecar implements Service {
         return created;
     }
 
-    private static final class Hooks implements TransportHooks {
+    private static final class Hooks implements RelayHooks {
         /** {@link NodeCallback} never blocks. */
         @Override
         public Executor reportExecutor(Executor standard) {

@@ -4,8 +4,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.TransportStatus.Removal;
 import dev.rafthttp.internal.callback.CallbackChain;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.memory.CgroupLimit;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
@@ -69,7 +69,7 @@ public final class TransportRuntime implements AutoCloseable {
      * @throws IllegalArgumentException if the peer TLS files are invalid
      */
     public TransportRuntime(
-            TransportConfig config, RaftCallback callback, List<TransportListener> listeners, TransportHooks hooks) {
+            TransportConfig config, RaftCallback callback, List<TransportListener> listeners, RelayHooks hooks) {
         this(config, callback, null, listeners, hooks);
     }
 
@@ -86,7 +86,7 @@ public final class TransportRuntime implements AutoCloseable {
             List<TransportListener> listeners) {
         Function<Executor, CallbackChain> chain = pool -> new CallbackChain(
                 callback, callbackExecutor, pool, config.memory().ledger(), System::nanoTime);
-        return new TransportRuntime(config, callback, chain, listeners, TransportHooks.NONE);
+        return new TransportRuntime(config, callback, chain, listeners, RelayHooks.NONE);
     }
 
     private TransportRuntime(
@@ -94,7 +94,7 @@ public final class TransportRuntime implements AutoCloseable {
             RaftCallback callback,
             @Nullable Function<Executor, CallbackChain> chain,
             List<TransportListener> listeners,
-            TransportHooks hooks) {
+            RelayHooks hooks) {
         this.config = config;
         String name = name();
         threads = config.executor()
@@ -144,7 +144,7 @@ public final class TransportRuntime implements AutoCloseable {
     }
 
     /** Describes the checks that peers with the same settings apply to this member's certificates. */
-    private TlsUsage usage(PeerTls files, TransportHooks hooks) {
+    private TlsUsage usage(PeerTls files, RelayHooks hooks) {
         if (config.isListenerPlain()) {
             return TlsUsage.CLIENT;
         }

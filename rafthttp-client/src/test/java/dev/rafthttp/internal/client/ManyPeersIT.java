@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import java.time.Duration;
 import java.util.List;
@@ -19,8 +19,7 @@ class ManyPeersIT {
     private static final int PEERS = 128;
 
     private final RecordingCallback raft = new RecordingCallback();
-    private final TransportRuntime runtime =
-            new TransportRuntime(config().build(), raft, List.of(), TransportHooks.NONE);
+    private final TransportRuntime runtime = new TransportRuntime(config().build(), raft, List.of(), RelayHooks.NONE);
     private final QueuedThreadPool pool = (QueuedThreadPool) runtime.threads();
     private final SendingTransport manager = new SendingTransport(runtime);
 

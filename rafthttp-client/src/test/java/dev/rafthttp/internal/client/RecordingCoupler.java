@@ -2,7 +2,7 @@ package dev.rafthttp.internal.client;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A coupler that records its calls and disables automatic dialing. Thread-safe. */
-final class RecordingCoupler implements TransportHooks, TransportListener, PeerListener {
+final class RecordingCoupler implements RelayHooks, TransportListener, PeerListener {
     private final List<String> events = new CopyOnWriteArrayList<>();
     private final List<Throwable> causes = new CopyOnWriteArrayList<>();
     private volatile Runnable onClosed = () -> {};

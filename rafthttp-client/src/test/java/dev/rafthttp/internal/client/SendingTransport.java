@@ -9,8 +9,8 @@ import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.TransportStatus;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.TransportListener;
@@ -33,7 +33,7 @@ final class SendingTransport implements RaftTransport {
     }
 
     SendingTransport(TransportConfig config, RaftCallback callback, TransportListener listener) {
-        this(new TransportRuntime(config, callback, List.of(listener), TransportHooks.NONE), true);
+        this(new TransportRuntime(config, callback, List.of(listener), RelayHooks.NONE), true);
     }
 
     /** Creates a transport whose runtime the test starts and closes. */

@@ -24,7 +24,7 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.TestSnapshots;
-import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.IncompatibleVersionException;
@@ -165,7 +165,7 @@ class SnapshotSenderIT {
     @Test
     @ExpectedErrors("OutOfMemoryError: simulated")
     void shouldReportFailureWhenSendThrowsOutOfMemoryError() throws Exception {
-        TransportHooks coupler = new TransportHooks() {
+        RelayHooks coupler = new RelayHooks() {
             @Override
             public boolean isAutoDial(MemberId id, StreamType type) {
                 return false;

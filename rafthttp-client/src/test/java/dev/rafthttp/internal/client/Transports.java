@@ -10,8 +10,8 @@ import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestConfig;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
@@ -59,7 +59,7 @@ final class Transports {
 
     /** Returns a new, unstarted runtime. */
     static TransportRuntime runtime(TransportConfig config) {
-        return new TransportRuntime(config, new RecordingCallback(), List.of(), TransportHooks.NONE);
+        return new TransportRuntime(config, new RecordingCallback(), List.of(), RelayHooks.NONE);
     }
 
     static PeerStatus peer(SendingTransport transport) {

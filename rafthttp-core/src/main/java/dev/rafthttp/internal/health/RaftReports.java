@@ -10,7 +10,7 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportStatus.Removal;
 import dev.rafthttp.internal.callback.ExecutorCallback;
-import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.util.Failures;
@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reports events to the Raft node. Its {@code report} callbacks run on the executor, because the thread that emitted
- * the event may be inside {@code send}; see {@link TransportHooks#reportExecutor}. Exceptions from Raft are
+ * the event may be inside {@code send}; see {@link RelayHooks#reportExecutor}. Exceptions from Raft are
  * logged, and JVM errors are also passed to the uncaught exception handler ({@link FatalErrors}). Thread-safe.
  *
  * <p>On the executor, callbacks about a peer's state run one at a time. This preserves their order, and prevents
@@ -58,7 +58,7 @@ public final class RaftReports {
     private record Drop(MemberId peer, long group, DropReason reason) {}
 
     /** @param executor runs the callbacks. Must not reject tasks */
-    public RaftReports(RaftCallback raft, Executor executor, Scheduler clock, TransportHooks hooks) {
+    public RaftReports(RaftCallback raft, Executor executor, Scheduler clock, RelayHooks hooks) {
         this.raft = raft;
         this.executor = hooks.reportExecutor(executor);
         this.serial = hooks.reportExecutor(new LimitedExecutor(executor, 1));

@@ -18,8 +18,8 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.receive.TestStream;
@@ -101,7 +101,7 @@ class CallbackChainTest {
                 Runnable::run,
                 new Random(1),
                 List.of(),
-                TransportHooks.NONE);
+                RelayHooks.NONE);
         peer = new Peer(
                 environment, PEER, List.of(URI.create("http://peer:1")), Dialect.PUSH, false, (url, m, outcome) -> {});
     }

@@ -10,7 +10,7 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.internal.callback.ExecutorCallback;
-import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,8 +25,7 @@ class RaftReportsTest {
 
     private final PeerFixture fixture = new PeerFixture();
     private final List<Runnable> tasks = new ArrayList<>();
-    private final RaftReports reports =
-            new RaftReports(fixture.raft, tasks::add, fixture.scheduler, TransportHooks.NONE);
+    private final RaftReports reports = new RaftReports(fixture.raft, tasks::add, fixture.scheduler, RelayHooks.NONE);
 
     @Test
     void shouldReportInOrderOnOneThreadWhenAllPeersFail() {
@@ -64,7 +63,7 @@ class RaftReportsTest {
                 },
                 tasks::add,
                 fixture.scheduler,
-                new TransportHooks() {
+                new RelayHooks() {
                     @Override
                     public Executor reportExecutor(Executor standard) {
                         return Runnable::run;

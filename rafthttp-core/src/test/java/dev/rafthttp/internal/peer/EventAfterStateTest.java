@@ -13,7 +13,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.fixture.ScriptedSink;
-import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.common.StreamLimits;
@@ -41,7 +41,7 @@ class EventAfterStateTest {
             fixture.executor,
             new Random(1),
             List.of(id -> event -> listener.onEvent(event)),
-            TransportHooks.NONE);
+            RelayHooks.NONE);
     private final Peer peer =
             new Peer(environment, PeerHarness.ID, List.of(PeerHarness.URL), Dialect.PUSH, false, poster);
 

@@ -21,7 +21,7 @@ import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
-import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.events.Listeners;
 import dev.rafthttp.internal.health.RaftReports;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
@@ -93,7 +93,7 @@ class FailureTest {
         throw (E) failure;
     }
 
-    private Peer peer(PeerListener metrics, TransportHooks coupler, Executor executor) {
+    private Peer peer(PeerListener metrics, RelayHooks coupler, Executor executor) {
         PeerEnvironment defaults = fixture.environment();
         PeerEnvironment environment = new PeerEnvironment(
                 defaults.config(),
@@ -113,11 +113,7 @@ class FailureTest {
         Thread self = Thread.currentThread();
         self.setUncaughtExceptionHandler((thread, thrown) -> uncaught.add(thrown));
         try {
-            new RaftReports(
-                            throwing(RaftCallback.class, failure),
-                            Runnable::run,
-                            fixture.scheduler,
-                            TransportHooks.NONE)
+            new RaftReports(throwing(RaftCallback.class, failure), Runnable::run, fixture.scheduler, RelayHooks.NONE)
                     .unreachable(PeerHarness.ID);
         } finally {
             self.setUncaughtExceptionHandler(null);
@@ -126,7 +122,7 @@ class FailureTest {
     }
 
     private Peer peer() {
-        return peer(fixture.metrics, TransportHooks.NONE, fixture.executor);
+        return peer(fixture.metrics, RelayHooks.NONE, fixture.executor);
     }
 
     private void attach(Peer peer, StreamSink to, FrameEncoder encoder) {
@@ -152,14 +148,14 @@ class FailureTest {
     @ParameterizedTest
     @FieldSource("FAILURES")
     void shouldSendAndReceiveWhenMetricsListenerThrows(Throwable failure) {
-        assertSendsAndReceives(peer(throwing(PeerListener.class, failure), TransportHooks.NONE, fixture.executor));
+        assertSendsAndReceives(peer(throwing(PeerListener.class, failure), RelayHooks.NONE, fixture.executor));
     }
 
     @ParameterizedTest
     @FieldSource("FAILURES")
     void shouldCloseStreamWhenReadabilityCheckThrows(Throwable failure) {
-        TransportHooks broken = throwing(TransportHooks.class, failure);
-        TransportHooks coupler = new TransportHooks() {
+        RelayHooks broken = throwing(RelayHooks.class, failure);
+        RelayHooks coupler = new RelayHooks() {
             @Override
             public CompletionStage<Void> whenReadable(MemberId id, StreamType type) {
                 return broken.whenReadable(id, type);
@@ -370,9 +366,7 @@ class FailureTest {
     @Test
     void shouldReportSnapshotOnceWhenMetricsListenerThrows() {
         Peer peer = peer(
-                throwing(PeerListener.class, new IllegalStateException("broken")),
-                TransportHooks.NONE,
-                fixture.executor);
+                throwing(PeerListener.class, new IllegalStateException("broken")), RelayHooks.NONE, fixture.executor);
         peer.close();
 
         assertThat(send(peer, TestMessages.snapshot(1))).isFalse();
@@ -396,7 +390,7 @@ class FailureTest {
                 fixture.executor,
                 new Random(1),
                 List.of(fixture.metrics),
-                TransportHooks.NONE);
+                RelayHooks.NONE);
         return new Peer(environment, PeerHarness.ID, List.of(PeerHarness.URL), Dialect.PUSH, false, poster);
     }
 

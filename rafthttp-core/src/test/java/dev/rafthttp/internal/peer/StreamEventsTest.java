@@ -10,7 +10,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedPoster;
-import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.receive.InboundStream;
@@ -46,7 +46,7 @@ class StreamEventsTest {
                 events.add("closed: " + stream.cause().getMessage());
             }
         };
-        TransportHooks coupler = new TransportHooks() {
+        RelayHooks coupler = new RelayHooks() {
             @Override
             public CompletionStage<Void> whenReadable(MemberId peer, StreamType type) {
                 return readable;

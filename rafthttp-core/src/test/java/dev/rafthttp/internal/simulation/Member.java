@@ -5,8 +5,8 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.events.Listeners;
 import dev.rafthttp.internal.health.RaftReports;
 import dev.rafthttp.internal.memory.MemoryBudget;
@@ -99,7 +99,7 @@ final class Member implements RaftCallback {
         this.node = new LocalNode("started-at-" + world.now(), this);
         this.host = world.new Host();
         this.received = config.memory();
-        this.reports = new RaftReports(this, host, host, TransportHooks.NONE);
+        this.reports = new RaftReports(this, host, host, RelayHooks.NONE);
         this.writes = new WriteScheduler(host, 1 + world.random.nextInt(3), host);
         this.snapshotRateLimiter = new SnapshotRateLimiter(config, host);
     }
@@ -131,7 +131,7 @@ final class Member implements RaftCallback {
                 writes,
                 world.random,
                 new Listeners(List.of(listener), host),
-                TransportHooks.NONE);
+                RelayHooks.NONE);
     }
 
     RequestId nextRequest() {

@@ -2,7 +2,7 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.Direction;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.config.TransportHooks.StreamRequest;
+import dev.rafthttp.internal.config.RelayHooks.StreamRequest;
 import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;

@@ -4,7 +4,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.internal.client.PeerControl;
-import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.jetty.TransportRuntime;
@@ -22,7 +22,7 @@ public interface TransportInternals extends RaftTransport {
         /**
          * Replaces default behaviors of the transport. The callback is then called directly, and no mistake is logged.
          */
-        Builder hooks(TransportHooks hooks);
+        Builder hooks(RelayHooks hooks);
 
         /** Replaces Jetty's HTTP connections with an implementation that has stricter limits. */
         Builder httpConnections(HttpConnections connections);

@@ -10,8 +10,8 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.config.TransportHooks;
-import dev.rafthttp.internal.config.TransportHooks.StreamRequest;
+import dev.rafthttp.internal.config.RelayHooks;
+import dev.rafthttp.internal.config.RelayHooks.StreamRequest;
 import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
@@ -40,7 +40,7 @@ class CoupledStreamTest {
             new ReceivingMember(ReceivingMember.ID, ReceivingMember.PEER, Dialect.ETCD, coupler, builder -> builder);
 
     /** Queues stream requests for the test, and records events. */
-    private static final class Coupler implements TransportHooks, TransportListener, PeerListener {
+    private static final class Coupler implements RelayHooks, TransportListener, PeerListener {
         private final BlockingQueue<StreamRequest> requests = new LinkedBlockingQueue<>();
         private final List<String> events = new CopyOnWriteArrayList<>();
         private volatile @Nullable Error failure;
@@ -101,7 +101,7 @@ class CoupledStreamTest {
     @Test
     void shouldDeferResponseUntilCouplerAccepts() throws Exception {
         try (DialingPeer reader = requestStream(StreamType.MSGAPP)) {
-            TransportHooks.StreamRequest request = coupler.next();
+            RelayHooks.StreamRequest request = coupler.next();
             await().during(Duration.ofMillis(300)).until(() -> !reader.hasResponse());
             assertThat(peer().streams().isAttached(StreamType.MSGAPP)).isFalse();
 
@@ -130,7 +130,7 @@ class CoupledStreamTest {
     void shouldAbortConnectionWhenAcceptRunsOutOfMemory() throws Exception {
         Error failure = new OutOfMemoryError("injected");
         try (DialingPeer reader = requestStream(StreamType.MSGAPP)) {
-            TransportHooks.StreamRequest request = coupler.next();
+            RelayHooks.StreamRequest request = coupler.next();
             coupler.failure = failure;
 
             assertThatThrownBy(request::accept).isSameAs(failure);
@@ -142,7 +142,7 @@ class CoupledStreamTest {
     @Test
     void shouldIgnoreAllButFirstDecision() throws Exception {
         try (DialingPeer reader = requestStream(StreamType.MESSAGE)) {
-            TransportHooks.StreamRequest request = coupler.next();
+            RelayHooks.StreamRequest request = coupler.next();
             request.accept();
             request.reject(CustomResponse.abort(new PeerUnreachableException("too late")));
             request.accept();
@@ -196,7 +196,7 @@ class CoupledStreamTest {
     @Test
     void shouldCloseStreamAcceptedAfterClientDisconnects() throws Exception {
         requestStream(StreamType.MESSAGE).close();
-        TransportHooks.StreamRequest request = coupler.next();
+        RelayHooks.StreamRequest request = coupler.next();
 
         request.accept();
 

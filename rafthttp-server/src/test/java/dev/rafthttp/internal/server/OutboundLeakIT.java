@@ -7,7 +7,7 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -27,7 +27,7 @@ class OutboundLeakIT {
                 ReceivingMember.ID,
                 ReceivingMember.PEER,
                 Dialect.ETCD,
-                TransportHooks.NONE,
+                RelayHooks.NONE,
                 builder -> builder.linkHeartbeatInterval(Duration.ofMillis(20))
                         .pullStreams(Duration.ofMillis(300), Duration.ofMillis(100)))) {
             for (int i = 0; i < WARM_UP; i++) {

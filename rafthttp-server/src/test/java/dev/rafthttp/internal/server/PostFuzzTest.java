@@ -10,7 +10,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.GoldenStream;
 import dev.rafthttp.fixture.TestConfig;
-import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.http.ClientTrust;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;
@@ -236,7 +236,7 @@ public class PostFuzzTest {
                 Runnable::run,
                 new Random(1),
                 List.of(),
-                TransportHooks.NONE);
+                RelayHooks.NONE);
     }
 
     private static PeerRegistry registry() {

@@ -17,7 +17,7 @@ import dev.rafthttp.fixture.StreamBodies;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.MessageEncoder;
-import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.internal.server.DialingPeer.Response;
@@ -48,8 +48,7 @@ class PullStreamTest {
     private ReceivingMember member = member(builder -> builder.serverVersion(new ServerVersion(3, 4, 23)));
 
     private static ReceivingMember member(UnaryOperator<TestConfig> configured) {
-        return new ReceivingMember(
-                ReceivingMember.ID, ReceivingMember.PEER, Dialect.ETCD, TransportHooks.NONE, configured);
+        return new ReceivingMember(ReceivingMember.ID, ReceivingMember.PEER, Dialect.ETCD, RelayHooks.NONE, configured);
     }
 
     private void restart(UnaryOperator<TestConfig> configured) {
@@ -141,7 +140,7 @@ class PullStreamTest {
         MemberId reader = new MemberId(GoldenStream.READER);
         MemberId writer = new MemberId(GoldenStream.WRITER);
         try (ReceivingMember asEtcd =
-                        new ReceivingMember(writer, reader, Dialect.ETCD, TransportHooks.NONE, builder -> builder);
+                        new ReceivingMember(writer, reader, Dialect.ETCD, RelayHooks.NONE, builder -> builder);
                 DialingPeer peer = new DialingPeer(asEtcd.url())) {
             peer.send(Request.pull("/raft/stream/msgapp/" + reader)
                     .with("X-Raft-To", writer.toString())

@@ -9,8 +9,8 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestConfig;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.jetty.TransportRuntime;
@@ -40,7 +40,7 @@ class RaftHttpServerTest {
             .build();
 
     private final TransportRuntime runtime =
-            new TransportRuntime(CONFIG, new RecordingCallback(), List.of(), TransportHooks.NONE);
+            new TransportRuntime(CONFIG, new RecordingCallback(), List.of(), RelayHooks.NONE);
     private final QueuedThreadPool threads = (QueuedThreadPool) runtime.threads();
     private final ReceivingMember member = new ReceivingMember(builder -> builder.closeTimeout(Duration.ofSeconds(2)));
 

@@ -12,8 +12,8 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.Backpressure;
 import dev.rafthttp.fixture.TestConfig;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.jetty.TransportRuntime;
@@ -113,12 +113,12 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     }
 
     ReceivingMember(UnaryOperator<TestConfig> configured) {
-        this(ID, PEER, Dialect.PUSH, TransportHooks.NONE, configured);
+        this(ID, PEER, Dialect.PUSH, RelayHooks.NONE, configured);
     }
 
     /** Creates a member whose peers use the given dialect. */
     ReceivingMember(
-            MemberId id, MemberId peer, Dialect dialect, TransportHooks coupler, UnaryOperator<TestConfig> configured) {
+            MemberId id, MemberId peer, Dialect dialect, RelayHooks coupler, UnaryOperator<TestConfig> configured) {
         this.dialect = dialect;
         TransportConfig config = configured
                 .apply(TestConfig.withLongTimeouts(id, new ClusterId(0xcafe)))
@@ -140,8 +140,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     }
 
     static ReceivingMember acceptingUnknownTypes(boolean accepts) {
-        return new ReceivingMember(
-                ID, PEER, Dialect.PUSH, TransportHooks.NONE, builder -> builder.unknownTypes(accepts));
+        return new ReceivingMember(ID, PEER, Dialect.PUSH, RelayHooks.NONE, builder -> builder.unknownTypes(accepts));
     }
 
     RaftServlets servlets() {

@@ -14,7 +14,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.fixture.TestReceiver;
-import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -126,7 +126,7 @@ class SnapshotServletTest {
                 new MemberId(sent.getTo()),
                 ReceivingMember.PEER,
                 Dialect.ETCD,
-                TransportHooks.NONE,
+                RelayHooks.NONE,
                 builder -> builder.maxMessageBytes(LIMIT));
         member.joining = true;
         member.snapshots = store;

@@ -6,7 +6,7 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.internal.server.DialingPeer.Response;
@@ -249,7 +249,7 @@ class StreamRejectionTest {
 
     private static ReceivingMember etcdMember() {
         return new ReceivingMember(
-                ReceivingMember.ID, ReceivingMember.PEER, Dialect.ETCD, TransportHooks.NONE, builder -> builder);
+                ReceivingMember.ID, ReceivingMember.PEER, Dialect.ETCD, RelayHooks.NONE, builder -> builder);
     }
 
     @Test

@@ -12,8 +12,8 @@ import dev.rafthttp.fixture.ManualRepeats;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.TestConfig;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.jetty.TransportRuntime;
@@ -61,7 +61,7 @@ class TlsReloadTest {
         untrusted = other.mutual(directory, "unauthenticated client", "127.0.0.1");
         TransportConfig config = repeats.build(TestConfig.withLongTimeouts(new MemberId(1), new ClusterId(0xcafe))
                 .tls(files));
-        runtime = new TransportRuntime(config, new RecordingCallback(), List.of(), TransportHooks.NONE);
+        runtime = new TransportRuntime(config, new RecordingCallback(), List.of(), RelayHooks.NONE);
         server = new RaftHttpServer(
                 runtime,
                 HttpConnections.DEFAULT,

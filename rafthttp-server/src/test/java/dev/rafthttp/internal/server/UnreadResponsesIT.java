@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.raftpb.Message;
@@ -51,7 +51,7 @@ class UnreadResponsesIT {
                 ReceivingMember.ID,
                 ReceivingMember.PEER,
                 dialect,
-                TransportHooks.NONE,
+                RelayHooks.NONE,
                 builder -> builder.maxMessageBytes(LIMIT));
         HttpConfiguration http = new HttpConfiguration();
         http.setMaxResponseHeaderSize(2 * PADDING_BYTES);

@@ -1,7 +1,7 @@
 package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.internal.config.TransportHooks.StreamRequest;
+import dev.rafthttp.internal.config.RelayHooks.StreamRequest;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.util.Mailbox;

@@ -8,7 +8,7 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.config.TransportHooks;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.events.InternalEvent;
@@ -255,7 +255,7 @@ final class Couplings {
     }
 
     /** The hooks and the stream listener of one proxy's transport. */
-    final class ProxyHooks implements TransportHooks, TransportListener {
+    final class ProxyHooks implements RelayHooks, TransportListener {
         private final MemberId proxied;
         private final Function<Envelope, CompletionStage<Void>> posts;
 

@@ -11,8 +11,8 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.client.PeerControl;
-import dev.rafthttp.internal.config.TransportHooks;
-import dev.rafthttp.internal.config.TransportHooks.StreamRequest;
+import dev.rafthttp.internal.config.RelayHooks;
+import dev.rafthttp.internal.config.RelayHooks.StreamRequest;
 import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
@@ -117,7 +117,7 @@ class CouplingsTest {
     @Test
     void shouldNotReadUplinkUntilLocalStreamIsOpen() {
         Couplings.ProxyHooks ofB = couplings.of(Relays.B, NO_POSTS);
-        TransportHooks.StreamRequest request = new TransportHooks.StreamRequest() {
+        RelayHooks.StreamRequest request = new RelayHooks.StreamRequest() {
             @Override
             public void accept() {}
 

@@ -2,8 +2,8 @@ package dev.rafthttp.internal.peer.common;
 
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.config.TransportHooks;
 import dev.rafthttp.internal.events.Listeners;
 import dev.rafthttp.internal.health.RaftReports;
 import dev.rafthttp.internal.memory.MemoryBudget;
@@ -35,7 +35,7 @@ public record PeerEnvironment(
         WriteScheduler writeScheduler,
         RandomGenerator random,
         Listeners listeners,
-        TransportHooks hooks) {
+        RelayHooks hooks) {
 
     /** Creates the environment of a new transport. */
     public PeerEnvironment(
@@ -45,7 +45,7 @@ public record PeerEnvironment(
             Executor executor,
             RandomGenerator random,
             List<TransportListener> listeners,
-            TransportHooks hooks) {
+            RelayHooks hooks) {
         this(
                 config,
                 callback,

@@ -21,9 +21,9 @@ import org.slf4j.event.Level;
  *
  * <p>Methods are called concurrently from any thread and must not block.
  */
-public interface TransportHooks {
+public interface RelayHooks {
     /** Keeps every default. */
-    TransportHooks NONE = new TransportHooks() {};
+    RelayHooks NONE = new RelayHooks() {};
 
     /**
      * A peer's request to open a stream. It may be accepted or rejected on any thread, and only the first response has
