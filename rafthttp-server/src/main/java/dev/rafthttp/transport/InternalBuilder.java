@@ -6,7 +6,6 @@ import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
-import java.util.Optional;
 
 /** Extends the builder with internal settings. */
 final class InternalBuilder extends JettyRaftTransport.Builder implements TransportInternals.Builder {
@@ -15,8 +14,14 @@ final class InternalBuilder extends JettyRaftTransport.Builder implements Transp
     }
 
     @Override
-    public InternalBuilder hooks(RelayHooks hooks) {
-        this.hooks = Optional.of(hooks);
+    public InternalBuilder directCallback() {
+        isCallbackDirect = true;
+        return this;
+    }
+
+    @Override
+    public InternalBuilder relayHooks(RelayHooks hooks) {
+        this.hooks = hooks;
         return this;
     }
 

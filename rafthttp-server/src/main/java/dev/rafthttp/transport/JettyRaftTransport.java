@@ -229,8 +229,10 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private ServerVersion serverVersion = ServerVersion.DEFAULT;
         private Dialect peerDialect = Dialect.PUSH;
         private @Nullable RemotePolicy remotePolicy;
-        /** Present in the sidecar and the relay, whose callbacks are not decorated. */
-        Optional<RelayHooks> hooks = Optional.empty();
+        /** Set by the sidecar and the relay, whose callbacks are not decorated. */
+        boolean isCallbackDirect;
+
+        RelayHooks hooks = RelayHooks.NONE;
 
         private boolean groups;
         private boolean unknownTypes;
@@ -640,8 +642,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
                             + " application server's connectors");
             memory.checkPeerLimit(peers.size());
             TransportConfig config = config();
-            TransportRuntime runtime = hooks.isPresent()
-                    ? new TransportRuntime(config, callback, listeners, hooks.get())
+            TransportRuntime runtime = isCallbackDirect
+                    ? new TransportRuntime(config, callback, listeners, hooks)
                     : TransportRuntime.ofApplication(
                             config, callback, Optional.ofNullable(callbackExecutor), listeners);
             JettyRaftTransport transport =
@@ -684,7 +686,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
                     checksums,
                     Optional.ofNullable(compression),
                     Optional.ofNullable(executor),
-                    Optional.ofNullable(scheduler));
+                    Optional.ofNullable(scheduler),
+                    isCallbackDirect);
         }
 
         /**

@@ -14,7 +14,6 @@ import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.internal.access.Internals;
-import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
@@ -43,7 +42,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -165,7 +163,7 @@ public final class Sidecar implements Service {
                 .snapshotDirectory(snapshots)
                 .httpConnections(
                         environment.guard.map(FieldLimit.CONNECTIONS::with).orElse(FieldLimit.CONNECTIONS))
-                .hooks(new Hooks());
+                .directCallback();
         for (URI url : cluster.self().listen()) {
             UrlHost host = UrlHost.of(url);
             builder.listen(host.name(), host.port());
@@ -223,14 +221,6 @@ public final class Sidecar implements Service {
                 threads);
         environment.guard.ifPresent(created.server()::addCustomizer);
         return created;
-    }
-
-    private static final class Hooks implements RelayHooks {
-        /** {@link NodeCallback} never blocks. */
-        @Override
-        public Executor reportExecutor(Executor standard) {
-            return Runnable::run;
-        }
     }
 
     /**

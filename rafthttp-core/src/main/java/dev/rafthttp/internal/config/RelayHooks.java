@@ -12,12 +12,11 @@ import dev.rafthttp.spi.PeerEvent;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import org.slf4j.event.Level;
 
 /**
- * Behaviors of a transport that an application may replace through {@code TransportInternals.Builder}. Each hook is
- * independent of the others, and its default is what a Raft node needs.
+ * Behaviors that the relay replaces, because its transports forward to an etcd member instead of serving a Raft node.
+ * Each hook is independent of the others, and its default is what a Raft node needs.
  *
  * <p>Methods are called concurrently from any thread and must not block.
  */
@@ -84,14 +83,6 @@ public interface RelayHooks {
      */
     default boolean chargesPendingMessages() {
         return false;
-    }
-
-    /**
-     * Returns the executor for the callback's {@code report} methods. If they are thread-safe, never block and never
-     * call the transport, they may run directly, so that reports never accumulate in a queue.
-     */
-    default Executor reportExecutor(Executor standard) {
-        return standard;
     }
 
     /** Returns the check of the names in the transport's own client certificate. By default, they name its member. */

@@ -44,7 +44,8 @@ public record TransportConfig(
         Checksums checksums,
         Optional<Compression> compression,
         Optional<Executor> executor,
-        Optional<ScheduledExecutorService> scheduler) {
+        Optional<ScheduledExecutorService> scheduler,
+        boolean isCallbackDirect) {
 
     /** An application-provided TLS context, and whether it requires client certificates. */
     public record TlsContext(SSLContext context, boolean clientCertAuth) {}

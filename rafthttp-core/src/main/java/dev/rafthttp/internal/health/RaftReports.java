@@ -10,7 +10,6 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportStatus.Removal;
 import dev.rafthttp.internal.callback.ExecutorCallback;
-import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.util.Failures;
@@ -34,7 +33,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reports events to the Raft node. Its {@code report} callbacks run on the executor, because the thread that emitted
- * the event may be inside {@code send}; see {@link RelayHooks#reportExecutor}. Exceptions from Raft are
+ * the event may be inside {@code send}; see also {@link #direct}. Exceptions from Raft are
  * logged, and JVM errors are also passed to the uncaught exception handler ({@link FatalErrors}). Thread-safe.
  *
  * <p>On the executor, callbacks about a peer's state run one at a time. This preserves their order, and prevents
@@ -58,11 +57,20 @@ public final class RaftReports {
     private record Drop(MemberId peer, long group, DropReason reason) {}
 
     /** @param executor runs the callbacks. Must not reject tasks */
-    public RaftReports(RaftCallback raft, Executor executor, Scheduler clock, RelayHooks hooks) {
+    public RaftReports(RaftCallback raft, Executor executor, Scheduler clock) {
+        this(raft, executor, new LimitedExecutor(executor, 1), clock);
+    }
+
+    private RaftReports(RaftCallback raft, Executor executor, Executor serial, Scheduler clock) {
         this.raft = raft;
-        this.executor = hooks.reportExecutor(executor);
-        this.serial = hooks.reportExecutor(new LimitedExecutor(executor, 1));
+        this.executor = executor;
+        this.serial = serial;
         this.clock = clock;
+    }
+
+    /** Returns reports that run on the thread of the event, for a callback that is thread-safe and never blocks. */
+    public static RaftReports direct(RaftCallback raft, Scheduler clock) {
+        return new RaftReports(raft, Runnable::run, Runnable::run, clock);
     }
 
     /** Returns the consumer of a peer's events. It emits what it concludes to {@code events}. */

@@ -10,12 +10,10 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.internal.callback.ExecutorCallback;
-import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -25,7 +23,7 @@ class RaftReportsTest {
 
     private final PeerFixture fixture = new PeerFixture();
     private final List<Runnable> tasks = new ArrayList<>();
-    private final RaftReports reports = new RaftReports(fixture.raft, tasks::add, fixture.scheduler, RelayHooks.NONE);
+    private final RaftReports reports = new RaftReports(fixture.raft, tasks::add, fixture.scheduler);
 
     @Test
     void shouldReportInOrderOnOneThreadWhenAllPeersFail() {
@@ -41,7 +39,7 @@ class RaftReportsTest {
     @Test
     void shouldReportOnCallingThreadWhenHookReplacesExecutor() {
         List<String> calls = new ArrayList<>();
-        RaftReports direct = new RaftReports(
+        RaftReports direct = RaftReports.direct(
                 new RaftCallback() {
                     @Override
                     public CompletionStage<Void> process(Envelope envelope) {
@@ -61,21 +59,13 @@ class RaftReportsTest {
                     @Override
                     public void reportRemoved(RemovedMemberException cause) {}
                 },
-                tasks::add,
-                fixture.scheduler,
-                new RelayHooks() {
-                    @Override
-                    public Executor reportExecutor(Executor standard) {
-                        return Runnable::run;
-                    }
-                });
+                fixture.scheduler);
 
         direct.snapshot(new Envelope(A, 0, Message.getDefaultInstance()), SnapshotStatus.FAILURE);
         direct.snapshot(new Envelope(A, 7, Message.getDefaultInstance()), SnapshotStatus.FAILURE);
         direct.dropped(A, 8, DropReason.QUEUE_FULL);
 
         assertThat(calls).containsExactly("snapshot 0", "snapshot 7", "dropped 8");
-        assertThat(tasks).isEmpty();
     }
 
     @Test

@@ -113,7 +113,7 @@ class FailureTest {
         Thread self = Thread.currentThread();
         self.setUncaughtExceptionHandler((thread, thrown) -> uncaught.add(thrown));
         try {
-            new RaftReports(throwing(RaftCallback.class, failure), Runnable::run, fixture.scheduler, RelayHooks.NONE)
+            new RaftReports(throwing(RaftCallback.class, failure), Runnable::run, fixture.scheduler)
                     .unreachable(PeerHarness.ID);
         } finally {
             self.setUncaughtExceptionHandler(null);

@@ -99,7 +99,7 @@ final class Member implements RaftCallback {
         this.node = new LocalNode("started-at-" + world.now(), this);
         this.host = world.new Host();
         this.received = config.memory();
-        this.reports = new RaftReports(this, host, host, RelayHooks.NONE);
+        this.reports = new RaftReports(this, host, host);
         this.writes = new WriteScheduler(host, 1 + world.random.nextInt(3), host);
         this.snapshotRateLimiter = new SnapshotRateLimiter(config, host);
     }

@@ -20,9 +20,14 @@ public interface TransportInternals extends RaftTransport {
     /** The internal settings of a {@code JettyRaftTransport.Builder}. */
     interface Builder {
         /**
-         * Replaces default behaviors of the transport. The callback is then called directly, and no mistake is logged.
+         * Calls the callback directly, and logs none of its mistakes. Its {@code report} methods then run on the thread
+         * of the event, so that reports never accumulate in a queue. They must be thread-safe, and must neither block
+         * nor call the transport.
          */
-        Builder hooks(RelayHooks hooks);
+        Builder directCallback();
+
+        /** Replaces default behaviors of the transport. Needs {@link #directCallback}. */
+        Builder relayHooks(RelayHooks hooks);
 
         /** Replaces Jetty's HTTP connections with an implementation that has stricter limits. */
         Builder httpConnections(HttpConnections connections);

@@ -29,7 +29,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -287,12 +286,6 @@ final class Couplings {
         @Override
         public boolean chargesPendingMessages() {
             return true;
-        }
-
-        /** {@link MessageForwarder} never blocks. */
-        @Override
-        public Executor reportExecutor(Executor standard) {
-            return Runnable::run;
         }
 
         /** All proxies share one certificate, which does not have to identify their members. */

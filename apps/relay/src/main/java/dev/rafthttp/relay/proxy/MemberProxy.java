@@ -92,7 +92,7 @@ public final class MemberProxy implements AutoCloseable {
                 .executor(threads.pool())
                 .scheduler(threads.timer());
         Couplings.ProxyHooks hooks = couplings.of(member.id(), messages::forwardPost);
-        Internals.of(builder).hooks(hooks).snapshotDirectory(snapshots);
+        Internals.of(builder).directCallback().relayHooks(hooks).snapshotDirectory(snapshots);
         builder.listener(hooks);
         traffic.streamsOf(member.id()).forEach(builder::listener);
         this.transport = builder.listener(events.snapshotsOf(member.id())).build(messages);

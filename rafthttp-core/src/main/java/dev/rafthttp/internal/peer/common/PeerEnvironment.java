@@ -50,7 +50,9 @@ public record PeerEnvironment(
                 config,
                 callback,
                 new LocalNode(UUID.randomUUID().toString(), callback),
-                new RaftReports(callback, executor, scheduler, hooks),
+                config.isCallbackDirect()
+                        ? RaftReports.direct(callback, scheduler)
+                        : new RaftReports(callback, executor, scheduler),
                 scheduler,
                 executor,
                 WriteScheduler.ofProcessors(executor, scheduler),

@@ -19,7 +19,6 @@ import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
-import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.events.Listeners;
 import dev.rafthttp.internal.health.RaftReports;
@@ -240,7 +239,7 @@ class StreamWriterStressIT {
                     new MemberId(2),
                     Dialect.PUSH,
                     new Listeners(List.<TransportListener>of(id -> this::record), scheduler),
-                    new RaftReports(new RecordingCallback(), Runnable::run, scheduler, RelayHooks.NONE),
+                    new RaftReports(new RecordingCallback(), Runnable::run, scheduler),
                     scheduler,
                     Level.WARN);
             for (int[] last : lastWritten) {
