@@ -16,7 +16,7 @@ import java.util.Map;
  * <ul>
  *   <li>The <em>flow control number</em> allows the leader to send its next append. It is remembered here, and restored
  *       in the response.
- *   <li>The <em>query number</em> proves that the follower has responded since a linearizable read began. It is omitted
+ *   <li>The <em>query number</em> proves that the follower has responded since a round of linearizable reads began. It is omitted
  *       only after that follower has acknowledged it in this term, and is never restored.
  * </ul>
  */
