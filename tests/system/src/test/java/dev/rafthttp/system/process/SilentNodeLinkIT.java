@@ -20,11 +20,9 @@ import dev.rafthttp.testkit.NodeSocket;
 import dev.rafthttp.testkit.TcpProxy;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Silences the link between node a and its sidecar without closing it, as a failed cable or firewall does. */
-@Tag("service")
 class SilentNodeLinkIT extends SidecarFixture {
     private final TcpProxy link = new TcpProxy(nodeA);
 

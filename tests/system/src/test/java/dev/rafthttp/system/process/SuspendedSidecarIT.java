@@ -17,11 +17,9 @@ import dev.rafthttp.testkit.ChildProcess;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Suspends a sidecar with SIGSTOP. Raft would commit a proposal that arrives afterward, overwriting newer writes. */
-@Tag("service")
 class SuspendedSidecarIT extends SidecarFixture {
     /** Longer than the session timeout of four seconds. */
     private static final Duration SUSPENSION = Duration.ofMillis(4_500);
