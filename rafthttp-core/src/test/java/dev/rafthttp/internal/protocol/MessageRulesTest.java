@@ -13,6 +13,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class MessageRulesTest {
@@ -46,6 +47,22 @@ class MessageRulesTest {
         assertThat(onMessageStream(m)).isEqualTo(expected);
         assertThat(rules.checkReceived(m, SENDER, Lane.PIPELINE)).isEqualTo(expected);
         assertThat(rules.checkSent(message(type, LOCAL, SENDER))).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "MsgApp, MSGAPP, b,",
+        "MsgVote, MESSAGE, b,",
+        "MsgSnap, PIPELINE, b,",
+        "MsgApp, MESSAGE, b, WRONG_LANE",
+        "MsgVote, MSGAPP, b, WRONG_LANE",
+        "MsgApp, PIPELINE, b, WRONG_LANE",
+        "MsgHup, MESSAGE, b, LOCAL_TYPE",
+        "MsgVote, MESSAGE, d, FROM_REMOVED"
+    })
+    void shouldCheckTypeLaneAndSenderOfGroupsMessage(MessageType type, Lane lane, String sender, DropReason expected) {
+        assertThat(rules.checkInGroup(message(type, OTHER, OTHER), MemberId.parse(sender), lane))
+                .isEqualTo(expected);
     }
 
     @ParameterizedTest

@@ -700,6 +700,46 @@ class SnapshotUploadTest {
         assertReported(FAILURE);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {-1, 0, 1})
+    void shouldCloseSourceAndFreeMemoryWhetherOrNotItsSizeIsRight(int excessBytes) {
+        SnapshotSource data = SnapshotSource.of(data(1, 1000 + excessBytes));
+        AtomicLong closes = new AtomicLong();
+
+        CompletableFuture<Void> outcome = send(1, new SnapshotSource() {
+            @Override
+            public long size() {
+                return 1000;
+            }
+
+            @Override
+            public int read(long position, ByteBuffer target) throws IOException {
+                return data.read(position, target);
+            }
+
+            @Override
+            public void close() {
+                closes.incrementAndGet();
+            }
+        });
+        receiver.pass(ofSeconds(1));
+
+        assertThat(outcome).isDone();
+        assertReported(excessBytes == 0 ? FINISH : FAILURE);
+        assertThat(closes).hasValue(1);
+        assertThat(receiver.environment.memory().usedBytes()).isZero();
+    }
+
+    @Test
+    void shouldNotCountFinishedSnapshotsAsPending() {
+        for (int index = 1; index <= SnapshotDelivery.MAX_PER_GROUP + 1; index++) {
+            CompletableFuture<Void> outcome = send(index, data(1, 100));
+            receiver.pass(ofSeconds(1));
+
+            assertThat(outcome).isCompleted();
+        }
+    }
+
     @Test
     void shouldDeletePartialFileAfterOneHour() throws IOException {
         Path file = writePartialFile(1, data(1, 100));

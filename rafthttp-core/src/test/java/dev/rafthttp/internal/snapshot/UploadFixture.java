@@ -17,6 +17,7 @@ import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -48,25 +50,42 @@ final class UploadFixture implements AutoCloseable {
     StagingDirectory directory;
     Uploads uploads;
 
+    private final FileSystem memory;
+
     UploadFixture(long quota) {
         this(quota, UnaryOperator.identity());
     }
 
     UploadFixture(long quota, UnaryOperator<TestConfig> changes) {
+        this(quota, changes, Optional.empty());
+    }
+
+    /** Uses a real directory instead. */
+    UploadFixture(Path directory) {
+        this(Long.MAX_VALUE, UnaryOperator.identity(), Optional.of(directory));
+    }
+
+    private UploadFixture(long quota, UnaryOperator<TestConfig> changes, Optional<Path> root) {
         environment = member.environment(
                 config -> changes.apply(config.groups(true)),
                 task -> member.scheduler.schedule(task, taskDelayNanos.getAsLong()));
         sender = newPeer();
-        FileSystem memory = Jimfs.newFileSystem(Configuration.unix().toBuilder()
+        memory = Jimfs.newFileSystem(Configuration.unix().toBuilder()
                 .setBlockSize(512)
                 .setFileTimeSource(() -> FileTime.from(member.scheduler.now()))
                 .build());
-        store = new FileSnapshotStore(memory.getPath("/snapshots"), quota);
+        store = new FileSnapshotStore(root.orElse(memory.getPath("/snapshots")), quota);
         uploads = start();
     }
 
     static Message message(long index) {
         return TestMessages.fromPeer(TestMessages.snapshot(index));
+    }
+
+    /** Returns what follows the data in an upload's content. */
+    static ByteString trailer(Message message) {
+        ByteBuffer length = ByteBuffer.allocate(Long.BYTES).putLong(message.getSerializedSize());
+        return message.toByteString().concat(ByteString.copyFrom(length.flip()));
     }
 
     Peer newPeer() {
@@ -120,6 +139,6 @@ final class UploadFixture implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        store.directory().getFileSystem().close();
+        memory.close();
     }
 }

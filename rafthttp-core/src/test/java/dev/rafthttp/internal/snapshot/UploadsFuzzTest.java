@@ -107,7 +107,7 @@ public class UploadsFuzzTest {
                                 .offer());
                     case "p" ->
                         part(fields, ByteString.copyFrom(fields.get(fields.size() - 1), StandardCharsets.ISO_8859_1));
-                    case "m" -> part(fields, trailer());
+                    case "m" -> part(fields, UploadFixture.trailer(UploadFixture.message(1)));
                     case "c" -> complete(fields);
                     case "d" -> request(new Cancel(id), response -> {});
                     case "r" -> receiver.restart();
@@ -137,12 +137,6 @@ public class UploadsFuzzTest {
             return has(fields, 1)
                     ? headers(fields, UploadHeaders.OFFSET).offset()
                     : content().size();
-        }
-
-        private static ByteString trailer() {
-            ByteString message = UploadFixture.message(1).toByteString();
-            return message.concat(ByteString.copyFrom(
-                    ByteBuffer.allocate(Long.BYTES).putLong(message.size()).flip()));
         }
 
         private void request(UploadRequest request, Consumer<UploadResponse> then) {

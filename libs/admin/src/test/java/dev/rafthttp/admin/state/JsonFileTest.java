@@ -1,17 +1,15 @@
 package dev.rafthttp.admin.state;
 
+import static dev.rafthttp.testkit.FileOperation.sync;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.testkit.FileOperation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
-import jdk.jfr.Recording;
-import jdk.jfr.consumer.RecordedEvent;
-import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -25,23 +23,14 @@ class JsonFileTest {
 
     private record Content(String text) {}
 
-    /** Uses JDK Flight Recorder to observe each fsync. */
     @Test
     @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows cannot sync directories")
     void shouldSyncFileBeforeDirectory() throws IOException {
         Path state = directory.resolve("state");
-        Path events = directory.resolve("events.jfr");
-        try (Recording recording = new Recording()) {
-            recording.enable("jdk.FileForce").withoutThreshold();
-            recording.start();
-            new JsonFile(state.resolve("members.json")).write(new Content("b"));
-            recording.dump(events);
-        }
+        JsonFile file = new JsonFile(state.resolve("members.json"));
 
-        assertThat(RecordingFile.readAllEvents(events).stream()
-                        .sorted(Comparator.comparing(RecordedEvent::getStartTime))
-                        .map(event -> Path.of(event.getString("path"))))
-                .containsSubsequence(directory, state.resolve("members.json.new"), state);
+        assertThat(FileOperation.record(directory, () -> file.write(new Content("b"))))
+                .containsSubsequence(sync(directory), sync(state.resolve("members.json.new")), sync(state));
     }
 
     @Test

@@ -1,0 +1,327 @@
+package dev.rafthttp.internal.snapshot;
+
+import static dev.rafthttp.testkit.FileOperation.sync;
+import static java.time.Duration.ZERO;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.fixture.TestConfig;
+import dev.rafthttp.fixture.TestSnapshots;
+import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.SnapshotDelivery;
+import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
+import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
+import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
+import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
+import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
+import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
+import dev.rafthttp.internal.snapshot.UploadResponse.Status;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.testkit.FileOperation;
+import dev.rafthttp.testkit.FileOperation.Kind;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the receiver's guarantees and limits with requests that our own sender would not make. */
+class InboundUploadTest {
+    private static final int QUOTA = 16 << 20;
+    private static final ByteString DATA = ByteString.copyFromUtf8("the state machine");
+    private static final Message MESSAGE = UploadFixture.message(5);
+    private static final ByteString CONTENT = content(MESSAGE);
+
+    private UploadFixture receiver = new UploadFixture(QUOTA);
+
+    @AfterEach
+    void close() throws IOException {
+        receiver.close();
+    }
+
+    @Test
+    void shouldDiscardContentThatFailsVerification() throws IOException {
+        String id = offer(5, CONTENT.size()).id();
+        part(id, 0, CONTENT);
+
+        assertRejected(request(new Complete(id, CONTENT.size(), sha256(DATA))), RejectionReason.DIGEST_MISMATCH);
+
+        assertThat(receiver.received).isEmpty();
+        assertThat(receiver.files()).isEmpty();
+    }
+
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows cannot sync directories")
+    void shouldMakeSnapshotDurableBeforeDeliveringIt(@TempDir Path directory) throws IOException {
+        receiver.close();
+        receiver = new UploadFixture(directory);
+        Path file = pathOf(receiver.sender.id(), 0, 5);
+
+        List<FileOperation> operations = FileOperation.record(directory, () -> upload(CONTENT));
+
+        // The fixture's receiver reads the file under its new name. The second sync follows the message's removal.
+        assertThat(operations.stream()
+                        .takeWhile(
+                                each -> each.kind() != Kind.READ || each.path().equals(file))
+                        .filter(each -> each.kind() != Kind.READ))
+                .endsWith(new FileOperation(Kind.WRITE, file), sync(file), sync(directory), sync(file));
+        assertThat(receiver.received).containsExactly(DATA);
+    }
+
+    @Test
+    void shouldRejectContentBeyondDeclaredSize() throws IOException {
+        String id = offer(5, 2L * DATA.size() - 1).id();
+        assertThat(part(id, 0, DATA)).isEqualTo(Status.DONE);
+
+        assertRejected(part(id, DATA.size(), DATA), RejectionReason.INVALID_UPLOAD);
+
+        assertThat(receiver.files()).isEmpty();
+    }
+
+    @Test
+    void shouldLimitSizeOfMessage() throws IOException {
+        Message large = withContext(2000);
+        configure(config -> config.maxMessageBytes(large.getSerializedSize()));
+
+        assertRejected(upload(content(withContext(2001))), RejectionReason.SNAPSHOT_NO_MESSAGE);
+        assertThat(upload(content(large))).isEqualTo(Status.DONE);
+    }
+
+    @Test
+    void shouldChargeMessageToQuotaUntilNodeResponds() {
+        Quota quota = receiver.environment.memory().unauthenticatedRequests();
+        CompletableFuture<Void> accepted = new CompletableFuture<>();
+        receiver.accepted = accepted;
+
+        assertThat(upload(content(withContext(2 * Quota.FREE_BYTES)))).isEqualTo(Status.WAITING);
+        assertThat(quota.usedBytes()).isPositive();
+        accepted.complete(null);
+        receiver.pass(ZERO);
+
+        assertThat(quota.usedBytes()).isZero();
+    }
+
+    @Test
+    void shouldCountDamagedBlockAndKeepEarlierOnes() {
+        String id = offer(5, CONTENT.size()).id();
+        part(id, 0, DATA);
+        byte[] damaged = TestSnapshots.partBody(new byte[] {1, 2, 3});
+        damaged[damaged.length - 1] ^= 1;
+
+        assertRejected(
+                request(new PartData(id, DATA.size(), 0, ByteBuffer.wrap(damaged), true)),
+                RejectionReason.CHECKSUM_MISMATCH);
+
+        assertThat(receiver.sender
+                        .status()
+                        .lanes()
+                        .get(Lane.PIPELINE)
+                        .encoding()
+                        .checksumMismatches())
+                .isOne();
+        assertThat(offer(5, CONTENT.size()).offset()).isEqualTo(DATA.size());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cancel", "offer", "part"})
+    void shouldFreeBufferOfInterruptedPart(String next) {
+        String id = offer(5, 1 << 20).id();
+        byte[] block = TestSnapshots.partBody(new byte[60_000]);
+        request(new PartData(id, 0, 0, ByteBuffer.wrap(Arrays.copyOf(block, block.length - 1)), false));
+        assertThat(receiver.environment.memory().usedBytes()).isPositive();
+
+        switch (next) {
+            case "cancel" -> request(new Cancel(id));
+            case "offer" -> offer(5, 1 << 20);
+            default -> part(id, 0, DATA);
+        }
+
+        assertThat(receiver.environment.memory().usedBytes()).isZero();
+    }
+
+    @Test
+    void shouldDeleteOnlyPartialFilesThatSnapshotSupersedes() throws IOException {
+        MemberId other = new MemberId(3);
+        writePartialFile(other, 0, 4);
+        writePartialFile(other, 0, 5);
+        Path later = writePartialFile(other, 0, 6);
+        Path ofGroup = writePartialFile(other, 1, 4);
+
+        assertThat(upload(CONTENT)).isEqualTo(Status.DONE);
+
+        assertThat(receiver.files()).containsExactly(later, ofGroup);
+    }
+
+    @Test
+    void shouldLimitPartialFilesOfEachSender() throws IOException {
+        Path ofOther = writePartialFile(new MemberId(3), 0, 1);
+        List<Path> own = new ArrayList<>();
+        for (int index = 10; index <= 10 + SnapshotDelivery.MAX_PER_GROUP; index++) {
+            own.add(writePartialFile(receiver.sender.id(), 0, index));
+        }
+
+        offer(5, 1);
+
+        assertThat(receiver.files())
+                .contains(ofOther)
+                .containsAll(own.subList(1, own.size()))
+                .doesNotContain(own.get(0));
+    }
+
+    @Test
+    void shouldSuspendIdlestUploadWhenSenderExceedsItsTransfers() {
+        List<String> ids = new ArrayList<>();
+        for (int index = 0; index <= SnapshotDelivery.MAX_PER_GROUP; index++) {
+            ids.add(offer(index, 100).id());
+            receiver.pass(ofSeconds(1));
+        }
+
+        assertThat(receiver.sender.status().snapshots()).hasSize(SnapshotDelivery.MAX_PER_GROUP);
+        assertRejected(part(ids.get(0), 0, DATA), RejectionReason.UNKNOWN_UPLOAD);
+        assertThat(part(ids.get(1), 0, DATA)).isEqualTo(Status.DONE);
+    }
+
+    @Test
+    void shouldForgetIdleUploadButKeepItsContent() throws IOException {
+        configure(config -> config.snapshotTimeout(ofSeconds(20)));
+        String id = offer(5, CONTENT.size()).id();
+        part(id, 0, DATA);
+
+        receiver.pass(ofSeconds(19));
+        assertThat(receiver.uploads.knows(receiver.sender, id)).isTrue();
+        receiver.pass(ofSeconds(7));
+
+        assertThat(receiver.uploads.knows(receiver.sender, id)).isFalse();
+        assertThat(receiver.sender.status().snapshots()).isEmpty();
+        assertThat(offer(5, CONTENT.size()).offset()).isEqualTo(DATA.size());
+    }
+
+    @Test
+    void shouldReleaseFilesWhenClosed() throws IOException {
+        offer(4, 100);
+        part(offer(5, 100).id(), 0, DATA);
+
+        receiver.uploads.close();
+        receiver.pass(ZERO);
+
+        assertThat(receiver.sender.status().snapshots()).isEmpty();
+        assertThat(receiver.files()).containsExactly(pathOf(receiver.sender.id(), 0, 5));
+        receiver.directory.reserve(QUOTA);
+        assertThat(receiver.files()).as("after reclaiming the space").isEmpty();
+    }
+
+    @Test
+    void shouldEndUploadOfRemovedPeer() {
+        String id = offer(5, 100).id();
+        receiver.sender.close();
+        Peer addedAgain = receiver.newPeer();
+
+        assertRejected(request(addedAgain, partData(id, 0, DATA)), RejectionReason.UNKNOWN_UPLOAD);
+    }
+
+    @Test
+    void shouldNotDeliverUploadToLaterNode() {
+        String id = offer(5, CONTENT.size()).id();
+        part(id, 0, CONTENT);
+
+        receiver.environment.node().replace(receiver.member.raft);
+
+        assertThat(request(new Complete(id, CONTENT.size(), sha256(CONTENT)))).isInstanceOf(Rejected.class);
+        assertThat(receiver.received).isEmpty();
+        assertThat(offer(5, CONTENT.size()).offset()).isEqualTo(CONTENT.size());
+    }
+
+    @Test
+    void shouldRejectGroupWhenGroupsAreDisabled() throws IOException {
+        configure(config -> config.groups(false));
+
+        assertRejected(request(new Offer(7, 0, 5, 100, false)), RejectionReason.INVALID_UPLOAD);
+        assertThat(upload(CONTENT)).isEqualTo(Status.DONE);
+    }
+
+    private void configure(UnaryOperator<TestConfig> changes) throws IOException {
+        receiver.close();
+        receiver = new UploadFixture(QUOTA, changes);
+    }
+
+    private static Message withContext(int bytes) {
+        return MESSAGE.toBuilder()
+                .setContext(ByteString.copyFrom(new byte[bytes]))
+                .build();
+    }
+
+    private static ByteString content(Message message) {
+        return DATA.concat(UploadFixture.trailer(message));
+    }
+
+    private static ByteString sha256(ByteString bytes) {
+        return ByteString.copyFrom(Sha256.create().digest(bytes.toByteArray()));
+    }
+
+    private Path pathOf(MemberId sender, long group, long index) {
+        return receiver.directory.pathOf(sender, new Offer(group, 0, index, 0, false));
+    }
+
+    /** Each file is newer than the previous one. */
+    private Path writePartialFile(MemberId sender, long group, long index) throws IOException {
+        receiver.pass(ofSeconds(1));
+        return Files.write(pathOf(sender, group, index), DATA.toByteArray());
+    }
+
+    /** Returns the response to the completion. */
+    private UploadResponse upload(ByteString content) {
+        String id = offer(5, content.size()).id();
+        assertThat(part(id, 0, content)).isEqualTo(Status.DONE);
+        return request(new Complete(id, content.size(), sha256(content)));
+    }
+
+    private Accepted offer(long index, long length) {
+        return (Accepted) request(new Offer(0, 0, index, length, false));
+    }
+
+    private UploadResponse part(String id, long offset, ByteString content) {
+        return request(partData(id, offset, content));
+    }
+
+    private static PartData partData(String id, long offset, ByteString content) {
+        return new PartData(id, offset, 0, ByteBuffer.wrap(TestSnapshots.partBody(content.toByteArray())), true);
+    }
+
+    private UploadResponse request(UploadRequest request) {
+        return request(receiver.sender, request);
+    }
+
+    private UploadResponse request(Peer sender, UploadRequest request) {
+        List<UploadResponse> responses = new ArrayList<>();
+        receiver.uploads.handle(sender, request, responses::add);
+        receiver.pass(ZERO);
+        if (responses.isEmpty()) {
+            receiver.pass(ofSeconds(1));
+        }
+        assertThat(responses).hasSize(1);
+        return responses.get(0);
+    }
+
+    private static void assertRejected(UploadResponse response, RejectionReason reason) {
+        assertThat(response)
+                .isInstanceOfSatisfying(
+                        Rejected.class,
+                        rejected -> assertThat(rejected.rejection()).isEqualTo(reason));
+    }
+}
