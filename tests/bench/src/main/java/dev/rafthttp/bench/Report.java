@@ -1,6 +1,5 @@
 package dev.rafthttp.bench;
 
-import dev.rafthttp.bench.report.Summary;
 import static dev.rafthttp.bench.report.Chart.Better.HIGHER;
 import static dev.rafthttp.bench.report.Chart.Better.LOWER;
 import static dev.rafthttp.bench.report.Chart.Kind.ALTERNATIVE;
@@ -18,6 +17,7 @@ import dev.rafthttp.bench.measure.Metric;
 import dev.rafthttp.bench.report.Chart;
 import dev.rafthttp.bench.report.Chart.Bar;
 import dev.rafthttp.bench.report.Page;
+import dev.rafthttp.bench.report.Summary;
 import dev.rafthttp.bench.writes.Figure;
 import dev.rafthttp.bench.writes.LogLocation;
 import dev.rafthttp.bench.writes.StoreKind;
@@ -41,7 +41,8 @@ import picocli.CommandLine.Spec;
 /** Runs all benchmarks and generates the benchmark page. */
 @Command(
         name = "report",
-        description = "Run all benchmarks (about 30 minutes) and write docs/design/benchmarks.md and the README's table.",
+        description =
+                "Run all benchmarks (about 30 minutes) and write docs/design/benchmarks.md and the README's table.",
         mixinStandardHelpOptions = true)
 final class Report implements Callable<Integer> {
     private static final List<String> PEERS = List.of(

@@ -66,8 +66,9 @@ public record Chart(String id, String title, Better better, List<Bar> bars) {
     /** Returns a table row for each rafthttp result that is significantly worse than the best alternative. */
     List<String> losses() {
         Comparator<Bar> byValue = Comparator.comparingDouble(Bar::value);
-        Optional<Bar> rival =
-                bars.stream().filter(bar -> bar.kind() == Kind.ALTERNATIVE).max(better == Better.HIGHER ? byValue : byValue.reversed());
+        Optional<Bar> rival = bars.stream()
+                .filter(bar -> bar.kind() == Kind.ALTERNATIVE)
+                .max(better == Better.HIGHER ? byValue : byValue.reversed());
         return rival.stream()
                 .flatMap(best -> bars.stream()
                         .filter(bar -> bar.isOurs() && better.isBehind(bar.value(), best.value()))

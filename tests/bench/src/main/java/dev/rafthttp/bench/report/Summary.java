@@ -28,8 +28,7 @@ public record Summary(Results results) {
 
     /** Returns the README's table, with its caption. */
     public String readme() {
-        return Lines.format(
-                        """
+        return Lines.format("""
                         These are medians from the [benchmarks](docs/design/benchmarks.md) of commit `%s`, on one machine over loopback.
                         The library runs on %s in every row.
 
@@ -50,8 +49,7 @@ public record Summary(Results results) {
 
     /** Returns the comparison's table, with its caption. */
     public String comparison() {
-        return Lines.format(
-                        """
+        return Lines.format("""
                         From the [benchmarks](benchmarks.md) of commit `%s`:
 
                         | Alternative, and measurement | rafthttp | Alternative | rafthttp is |

@@ -1,11 +1,11 @@
 package dev.rafthttp.bench.report;
 
-import dev.rafthttp.bench.report.Chart.Kind;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.bench.report.Chart.Bar;
 import dev.rafthttp.bench.report.Chart.Better;
+import dev.rafthttp.bench.report.Chart.Kind;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -50,7 +50,8 @@ class PageTest {
         Page.replaceSection(Page.fileIn(docs), "x", "new\n");
 
         assertThat(docs.resolve("design/benchmarks.md")).hasContent("a\n<!--x-->\n\nnew\n\n<!--/x-->\nb");
-        assertThatThrownBy(() -> Page.replaceSection(Page.fileIn(docs), "y", "new\n")).hasMessageContaining("<!--y-->");
+        assertThatThrownBy(() -> Page.replaceSection(Page.fileIn(docs), "y", "new\n"))
+                .hasMessageContaining("<!--y-->");
     }
 
     @Test

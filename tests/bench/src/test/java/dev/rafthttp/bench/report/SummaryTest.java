@@ -53,7 +53,11 @@ class SummaryTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"300, HIGHER, 3.0 × better", "300, LOWER, 3.0 × worse", "50, HIGHER, 2.0 × worse", "105, LOWER, about equal"
+    @CsvSource({
+        "300, HIGHER, 3.0 × better",
+        "300, LOWER, 3.0 × worse",
+        "50, HIGHER, 2.0 × worse",
+        "105, LOWER, about equal"
     })
     void shouldStateWhichSideIsBetter(double ours, Better better, String verdict) {
         assertThat(Summary.row("title", ours, 100, better)).endsWith("| " + verdict + " |\n");
