@@ -283,7 +283,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Adds an initial peer; see {@link RaftTransport#addPeer(MemberId, List)}.
+         * Adds an initial peer; see {@link JettyRaftTransport#addPeer(MemberId, List)}.
          *
          * @param id the peer's ID, which must differ from the local member's
          * @param urls one or more URLs of the form {@code http(s)://host:port}
@@ -374,7 +374,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Sets the initial {@linkplain RaftTransport#setSnapshotRate snapshot rate limit}. Defaults to 0, which means
+         * Sets the initial {@linkplain JettyRaftTransport#setSnapshotRate snapshot rate limit}. Defaults to 0, which means
          * unlimited.
          */
         public Builder snapshotRate(long bytesPerSecond) {

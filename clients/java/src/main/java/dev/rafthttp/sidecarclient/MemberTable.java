@@ -101,13 +101,14 @@ final class MemberTable {
     }
 
     @GuardedBy("this") private Member withUrls(MemberId id, List<URI> urls) {
-        Member known = members.get(id);
-        boolean isPeer = known != null && (known.getStatus() == STATUS_VOTER || known.getStatus() == STATUS_LEARNER);
-        return (isPeer ? known : entry(id, STATUS_VOTER))
-                .toBuilder()
-                        .clearUrls()
-                        .addAllUrls(urls.stream().map(URI::toString).toList())
-                        .build();
+        Member member = members.get(id);
+        if (member == null || (member.getStatus() != STATUS_VOTER && member.getStatus() != STATUS_LEARNER)) {
+            member = entry(id, STATUS_VOTER);
+        }
+        return member.toBuilder()
+                .clearUrls()
+                .addAllUrls(urls.stream().map(URI::toString).toList())
+                .build();
     }
 
     CompletableFuture<Void> setMembers(Collection<ClusterMember> current, Collection<MemberId> former) {
@@ -161,7 +162,8 @@ final class MemberTable {
 
     /** Marks a member as removed, unless that is known. */
     synchronized void rememberRemoved(MemberId id) {
-        if (!entry(id, STATUS_REMOVED).equals(members.get(id))) {
+        Member known = members.get(id);
+        if (known == null || known.getStatus() != STATUS_REMOVED) {
             Reports.LOG.info("rejecting member {}, which was removed from the cluster", id);
             var unused = markRemoved(id); // The failure is logged.
         }
