@@ -57,8 +57,8 @@ final class Report implements Callable<Integer> {
             "go-executor-proposals",
             "no-compression");
 
-    /** One heap for speed and for memory. A JVM tends to use all the heap that it is allowed, so it is a small one. */
-    private static final List<String> JAVA_OPTIONS = List.of("-Xmx128m", "-XX:+UseSerialGC");
+    /** One heap for speed and for memory: that of our Compose files, with the launcher's collector. */
+    private static final List<String> JAVA_OPTIONS = List.of("-Xmx256m", "-XX:+UseSerialGC");
 
     private static final int WRITERS = 64;
 
