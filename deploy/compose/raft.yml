@@ -54,7 +54,7 @@ services:
       RAFTHTTP_LISTEN_PEER_URLS: http://0.0.0.0:2380
       RAFTHTTP_LISTEN_NODE: unix:/run/rafthttp/node.sock
       RAFTHTTP_NODE_SOCKET_MODE: "0666"
-      RAFTHTTP_CHECK_SAFETY: "true"
+      RAFTHTTP_CHECK_SAFETY: ${CHECK_SAFETY:-true}
       JAVA_OPTS: ${SIDECAR_JAVA_OPTS:--Xmx256m}
     networks: [peers]
     volumes: ["socket-d:/run/rafthttp"]

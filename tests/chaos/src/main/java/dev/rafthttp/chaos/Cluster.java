@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -30,6 +31,9 @@ final class Cluster implements AutoCloseable {
 
     /** Exit status of a node or sidecar after its member is removed. */
     private static final int EXIT_REMOVED = 3;
+
+    /** What a sidecar logs when a session begins. */
+    private static final String ATTACHED = "node attached";
 
     /** The initial number of members. */
     static final int SIZE = NAMES.size();
@@ -49,6 +53,7 @@ final class Cluster implements AutoCloseable {
     private final Waits waits;
     private final List<Member> members = new ArrayList<>();
     private final List<Member> removed = new ArrayList<>();
+    private int steps;
 
     /**
      * Creates a cluster without starting it.
@@ -97,7 +102,27 @@ final class Cluster implements AutoCloseable {
                         LinkedHashMap::new,
                         mapping(Map.Entry::getValue, joining(", "))))
                 .forEach((image, services) -> progress.accept(services + ": image " + image));
+        if (kind == Kind.OWN) {
+            for (Member member : members) {
+                docker.disableRestarts(member.node());
+            }
+            for (Member member : members) {
+                awaitSession(member);
+            }
+        }
         new Contract(members(), waits, START_TIMEOUT, kind == Kind.OWN ? CONTRACT_TIMEOUT : START_TIMEOUT).check();
+    }
+
+    /** A node that still uses a transport of its own would pass, because most faults would not reach it. */
+    private void awaitSession(Member member) throws InterruptedException {
+        await(
+                "node " + member + " to connect to its sidecar at $RAFT_SIDECAR",
+                START_TIMEOUT,
+                () -> Waits.require(
+                        docker.log(member.sidecar()).contains(ATTACHED),
+                        () -> "the last line of its log is "
+                                + Http.quoted(
+                                        docker.endOfLog(member.node()).lines().reduce("", (earlier, line) -> line))));
     }
 
     private Member member(String name) {
@@ -185,6 +210,11 @@ final class Cluster implements AutoCloseable {
         });
     }
 
+    /** Returns a prefix for a step's keys, which no earlier step on this cluster has used. */
+    String newKeyPrefix(String scenario) {
+        return scenario + "-" + steps++;
+    }
+
     Kind kind() {
         return kind;
     }
@@ -243,18 +273,22 @@ final class Cluster implements AutoCloseable {
         return Duration.ofNanos(System.nanoTime() - start);
     }
 
-    /** Waits for the replicas to converge, and returns them. They differ if they have not converged in time. */
-    List<Replica> awaitEqualReplicas(Duration timeout) throws InterruptedException {
+    /**
+     * Waits for the replicas to have no problem, and returns them. They still have one if the time has run out.
+     *
+     * @param what completes "waiting for"
+     */
+    List<Replica> awaitReplicas(String what, Duration timeout, Function<List<Replica>, Optional<Finding>> problem)
+            throws InterruptedException {
         List<Replica> replicas = new ArrayList<>();
         try {
-            await("equal replicas", timeout, () -> {
+            await(what, timeout, () -> {
                 replicas.clear();
                 for (Member member : members) {
                     replicas.add(Replica.read(member));
                 }
-                Optional<Finding> difference = WriteCheck.difference(replicas);
-                Waits.require(
-                        difference.isEmpty(), () -> difference.orElseThrow().summary());
+                Optional<Finding> found = problem.apply(replicas);
+                Waits.require(found.isEmpty(), () -> found.orElseThrow().summary());
             });
         } catch (Waits.ExpiredException e) {
             if (replicas.size() < members.size()) {

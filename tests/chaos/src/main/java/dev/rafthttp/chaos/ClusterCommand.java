@@ -45,7 +45,7 @@ final class ClusterCommand implements Callable<Integer> {
      */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(1);
 
-    private final Path directory;
+    private final Path checkout;
     private final PrintStream out;
 
     @Spec
@@ -106,9 +106,8 @@ final class ClusterCommand implements Callable<Integer> {
     @Option(names = "--keep", description = "keep a failed cluster running for inspection")
     private boolean keep;
 
-    /** @param directory the directory that contains the compose files */
-    ClusterCommand(Path directory, PrintStream out) {
-        this.directory = directory;
+    ClusterCommand(Path checkout, PrintStream out) {
+        this.checkout = checkout;
         this.out = out;
     }
 
@@ -160,7 +159,7 @@ final class ClusterCommand implements Callable<Integer> {
         if (!isDockerRunning()) {
             return ExitCode.SOFTWARE;
         }
-        Matrix matrix = new Differential(directory, out).run(outages, kinds);
+        Matrix matrix = new Differential(checkout, out).run(outages, kinds);
         matrix.print(out);
         return matrix.isSuccessful() ? ExitCode.OK : ExitCode.SOFTWARE;
     }
@@ -177,7 +176,7 @@ final class ClusterCommand implements Callable<Integer> {
     private void warnOfIgnoredFiles() {
         Optional<Path> used =
                 Optional.ofNullable(ownFile).map(file -> file.toAbsolutePath().normalize());
-        Stream<String> overrides = Stream.concat(Stream.of(directory, Path.of("")), used.map(Path::getParent).stream())
+        Stream<String> overrides = Stream.concat(Stream.of(checkout, Path.of("")), used.map(Path::getParent).stream())
                 .flatMap(folder -> OVERRIDE_FILES.stream()
                         .map(name -> folder.resolve(name).toAbsolutePath().normalize()))
                 .distinct()
@@ -194,7 +193,7 @@ final class ClusterCommand implements Callable<Integer> {
     private void run(Kind kind, List<Scenario> scenarios, Table table) throws InterruptedException {
         Cluster cluster;
         try {
-            cluster = new Cluster(kind, directory, Optional.ofNullable(ownFile), REQUEST_TIMEOUT, out);
+            cluster = new Cluster(kind, checkout, Optional.ofNullable(ownFile), REQUEST_TIMEOUT, out);
         } catch (TestFailure invalid) {
             table.addFailure(kind, "start", invalid);
             return;
@@ -202,6 +201,7 @@ final class ClusterCommand implements Callable<Integer> {
         out.println(kind.label() + ": starting " + cluster);
         int earlierProblems = table.problems();
         Scenario running = null;
+        Path log = checkout.resolve("tests/chaos/target/" + kind.label() + ".log");
         try {
             cluster.start();
             WriteCheck writes = new WriteCheck();
@@ -212,16 +212,19 @@ final class ClusterCommand implements Callable<Integer> {
                         kind,
                         running,
                         running.run(cluster, writes, linearizableReads || kind.hasLinearizableReads(), out));
+                cluster.saveLogs(log);
+                if (!SafetyLog.read(log, kind).violations().isEmpty()) {
+                    throw new TestFailure("a safety violation was logged during this scenario");
+                }
             }
         } catch (RuntimeException failure) {
             table.addFailure(kind, running == null ? "start" : running.label(), failure);
         } finally {
             boolean hasScenarioFailed = table.problems() > earlierProblems;
-            Path log = directory.resolve("tests/chaos/target/" + kind.label() + ".log");
             cluster.saveLogs(log);
             out.println(kind.label() + ": container logs saved to " + log);
             if (kind.hasSidecars() && running != null) {
-                table.add(kind, SafetyLog.read(log));
+                table.add(kind, SafetyLog.read(log, kind));
             }
             boolean hasFailed = table.problems() > earlierProblems;
             if (hasFailed) {
@@ -239,7 +242,9 @@ final class ClusterCommand implements Callable<Integer> {
 
     /** @param scenario the scenario that failed, or null to repeat the whole run */
     private String repeatCommand(Kind kind, @Nullable Scenario scenario) {
-        String program = directory.resolve("bin/rafthttp-cluster") + " ";
+        String safety = System.getenv("CHECK_SAFETY");
+        String program = (safety == null ? "" : "CHECK_SAFETY=" + shellWord(safety) + " ")
+                + checkout.resolve("bin/rafthttp-cluster") + " ";
         if (scenario == null) {
             return (program
                             + spec.commandLine().getParseResult().originalArgs().stream()

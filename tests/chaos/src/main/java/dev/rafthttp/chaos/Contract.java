@@ -18,7 +18,7 @@ import java.util.Optional;
  */
 record Contract(List<Member> members, Waits waits, Duration startTimeout, Duration timeout) {
     static final String GUIDE = "docs/guides/test-your-own-node.md";
-    private static final String VALUE = "hello";
+    private static final String VALUE = "hello world";
 
     /** @throws TestFailure if a node breaks the contract */
     void check() throws InterruptedException {
@@ -31,6 +31,7 @@ record Contract(List<Member> members, Waits waits, Duration startTimeout, Durati
         await("a first write", startTimeout, this::writeThroughAny);
         for (Member through : members) {
             String key = "contract-" + through;
+            await("member " + through + " to read a missing key", timeout, () -> checkMissing(through, key));
             await(
                     "member " + through + " to accept, forward or redirect a write",
                     timeout,
@@ -40,7 +41,6 @@ record Contract(List<Member> members, Waits waits, Duration startTimeout, Durati
             }
         }
         for (Member member : members) {
-            await("member " + member + " to read a missing key", timeout, () -> checkMissing(member));
             await("member " + member + " to list its keys", timeout, () -> checkReplica(member, "contract-" + member));
         }
         await("a member to report itself as the leader", timeout, this::checkLeader);
@@ -82,12 +82,13 @@ record Contract(List<Member> members, Waits waits, Duration startTimeout, Durati
         }
     }
 
-    private static void checkMissing(Member member) throws IOException, InterruptedException {
-        Store.Read read = member.store().get("never-written");
+    private static void checkMissing(Member member, String key) throws IOException, InterruptedException {
+        Store.Read read = member.store().get(key);
         if (read.value().isPresent()) {
-            throw new UnexpectedResponseException(
-                    "member " + read.member() + " returned " + Operation.describe(read.value())
-                            + " for GET /kv/never-written; expected status 404 or an empty body");
+            throw new UnexpectedResponseException("member " + read.member() + " returned "
+                    + Operation.describe(read.value())
+                    + " for GET /kv/" + key + ", which this run has not written; expected status 404 or an empty body"
+                    + " from a node that starts without data");
         }
     }
 

@@ -59,14 +59,13 @@ final class Differential {
     private static final Pattern THREAD_CRASH =
             Pattern.compile("OutOfMemoryError|Exception in thread|panicked at|panic serving");
 
-    private final Path directory;
+    private final Path checkout;
     private final PrintStream out;
     private final Lock cpuLock = new ReentrantLock(true);
     private final Map<Kind, Cluster> clusters = new ConcurrentHashMap<>();
 
-    /** @param directory the directory that contains the compose files */
-    Differential(Path directory, PrintStream out) {
-        this.directory = directory;
+    Differential(Path checkout, PrintStream out) {
+        this.checkout = checkout;
         this.out = out;
     }
 
@@ -138,7 +137,7 @@ final class Differential {
             return;
         }
         Cluster cluster =
-                new Cluster(kind, directory, Optional.empty(), REQUEST_TIMEOUT, out, SIDECAR_OPTIONS, NODE_OPTIONS);
+                new Cluster(kind, checkout, Optional.empty(), REQUEST_TIMEOUT, out, SIDECAR_OPTIONS, NODE_OPTIONS);
         clusters.put(kind, cluster);
         try {
             cluster.start();
@@ -173,7 +172,7 @@ final class Differential {
     }
 
     private static List<String> violationsIn(Path log, Kind kind) {
-        SafetyLog safety = SafetyLog.read(log);
+        SafetyLog safety = SafetyLog.read(log, kind);
         List<String> violations = new ArrayList<>(safety.violations());
         if (kind.hasSidecars() && !safety.isComplete()) {
             violations.add("safety checker did not run on every member");
@@ -187,7 +186,7 @@ final class Differential {
     }
 
     private Path log(String name) {
-        return directory.resolve("tests/chaos/target/differential/" + name + ".log");
+        return checkout.resolve("tests/chaos/target/differential/" + name + ".log");
     }
 
     private void discard(Kind kind) {

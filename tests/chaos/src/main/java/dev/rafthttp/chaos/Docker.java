@@ -41,6 +41,11 @@ final class Docker {
         killed.remove(container);
     }
 
+    /** Overrides a container's restart policy, which would hide its crashes. */
+    void disableRestarts(String container) {
+        docker("update", "--restart=no", container);
+    }
+
     /** Returns the exit status of each container that has stopped, unless {@link #kill} stopped it. */
     Map<String, Integer> exitStatuses(List<String> containers) {
         List<String> arguments =
@@ -54,6 +59,11 @@ final class Docker {
             }
         }
         return statuses;
+    }
+
+    /** Returns all that a container has written. */
+    String log(String container) {
+        return Command.of("docker", "logs", container).timeout(TIMEOUT).run().output();
     }
 
     /** Returns the last lines that a container has written. */
@@ -84,13 +94,13 @@ final class Docker {
         }
     }
 
-    /** Pauses a container with SIGSTOP. The kernel continues to accept connections. */
+    /** Freezes all processes of a container. The kernel continues to accept connections. */
     void suspend(String container) {
-        docker("kill", "--signal=STOP", container);
+        docker("pause", container);
     }
 
     void resume(String container) {
-        docker("kill", "--signal=CONT", container);
+        docker("unpause", container);
     }
 
     /** Detaches a container from a network without closing its connections. */

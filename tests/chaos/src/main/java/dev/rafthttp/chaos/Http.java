@@ -12,12 +12,16 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Sends HTTP requests to the members' stores, and follows redirects between them. Thread-safe. */
 final class Http {
@@ -68,6 +72,15 @@ final class Http {
             throw unexpected(expected);
         }
 
+        /** @throws IOException if the request was redirected from {@code asked} to another member */
+        Response from(String asked) throws IOException {
+            if (!member.equals(asked)) {
+                throw new UnexpectedResponseException("member " + asked + " redirected " + request + " to member "
+                        + member + "; expected a response about the member itself");
+            }
+            return this;
+        }
+
         UnexpectedResponseException unexpected(String expected) {
             return new UnexpectedResponseException(this + "; expected " + expected);
         }
@@ -109,23 +122,12 @@ final class Http {
         String member = first;
         URI url = Objects.requireNonNull(urls.get(member)).resolve(path);
         for (int redirects = 0; ; redirects++) {
-            HttpResponse<String> received;
-            try {
-                received = client.send(
-                        HttpRequest.newBuilder(url)
-                                .timeout(limit)
-                                .method(
-                                        method,
-                                        body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body))
-                                .build(),
-                        BodyHandlers.ofString());
-            } catch (HttpTimeoutException e) {
-                throw new IOException(
-                        "member " + member + " did not respond to " + request + " within " + limit.toSeconds() + " s",
-                        e);
-            } catch (IOException e) {
-                throw new IOException("member " + member + " did not respond to " + request + " (" + e + ")", e);
-            }
+            HttpResponse<String> received = exchange(
+                    HttpRequest.newBuilder(url)
+                            .method(method, body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body))
+                            .build(),
+                    limit,
+                    "member " + member + " did not respond to " + request);
             Response response = new Response(member, request, received.statusCode(), received.body());
             if (!REDIRECTS.contains(response.status)) {
                 return response;
@@ -136,6 +138,26 @@ final class Http {
             String location = received.headers().firstValue("Location").orElse("");
             member = memberAt(location, response);
             url = URI.create(location);
+        }
+    }
+
+    /** Limits the whole exchange. A request's own timeout would end with the headers of the response. */
+    private HttpResponse<String> exchange(HttpRequest request, Duration limit, String failure)
+            throws IOException, InterruptedException {
+        AtomicBoolean hasHeaders = new AtomicBoolean();
+        Future<HttpResponse<String>> response = client.sendAsync(request, headers -> {
+            hasHeaders.set(true);
+            return BodyHandlers.ofString().apply(headers);
+        });
+        try {
+            return response.get(limit.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (TimeoutException e) {
+            String hint = hasHeaders.get() ? ": the body did not end; check its Content-Length" : "";
+            throw new IOException(failure + " within " + limit.toSeconds() + " s" + hint, e);
+        } catch (ExecutionException e) {
+            throw new IOException(failure + " (" + e.getCause() + ")", e);
+        } finally {
+            response.cancel(true);
         }
     }
 

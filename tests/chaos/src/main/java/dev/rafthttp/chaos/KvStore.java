@@ -27,7 +27,7 @@ record KvStore(Http http, String member) implements Store {
     @Override
     public Map<String, String> replica() throws IOException, InterruptedException {
         String expected = "a JSON object of all keys, with their values as strings";
-        Http.Response response = http.sendForAll(member, "GET", "/kv/", "");
+        Http.Response response = http.sendForAll(member, "GET", "/kv/", "").from(member);
         Map<String, String> entries = new HashMap<>();
         for (Map.Entry<String, JsonElement> entry : response.json(expected).entrySet()) {
             if (!entry.getValue().isJsonPrimitive()) {
@@ -42,7 +42,7 @@ record KvStore(Http http, String member) implements Store {
     public Status status() throws IOException, InterruptedException {
         String expected =
                 "a JSON object with the fields \"id\" and \"leader\", such as {\"id\": \"a\", \"leader\": null}";
-        Http.Response response = http.send(member, "GET", "/status", "");
+        Http.Response response = http.send(member, "GET", "/status", "").from(member);
         JsonObject status = response.json(expected);
         JsonElement id = status.get("id");
         JsonElement leader = status.get("leader");

@@ -22,8 +22,8 @@ public final class Main {
     }
 
     /** Runs the command and returns its exit status. */
-    static int run(String[] options, Path directory, PrintStream out, PrintStream err) {
-        CommandLine commandLine = new CommandLine(new ClusterCommand(directory, out));
+    static int run(String[] options, Path checkout, PrintStream out, PrintStream err) {
+        CommandLine commandLine = new CommandLine(new ClusterCommand(checkout, out));
         commandLine
                 .getCommandSpec()
                 .addOption(OptionSpec.builder("-h", "--help")

@@ -5,6 +5,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -17,13 +18,17 @@ record SafetyLog(long checkers, List<String> violations) {
     static final String CHECKED = "Raft safety checking is enabled";
     static final String VIOLATED = " violated: ";
 
+    /** The prefix of a node's line. The user's node may use our words for something else. */
+    private static final Pattern NODE = Pattern.compile("\\S*node-[a-c]\\S* +\\|");
+
     SafetyLog {
         violations = List.copyOf(violations);
     }
 
-    static SafetyLog read(Path log) {
+    static SafetyLog read(Path log, Kind kind) {
         try (Stream<String> all = Files.lines(log)) {
             List<String> found = all.filter(line -> line.contains(CHECKED) || line.contains(VIOLATED))
+                    .filter(line -> kind != Kind.OWN || !NODE.matcher(line).lookingAt())
                     .toList();
             List<String> violations =
                     found.stream().filter(line -> line.contains(VIOLATED)).toList();

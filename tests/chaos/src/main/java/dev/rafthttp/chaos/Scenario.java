@@ -33,7 +33,7 @@ interface Scenario {
         Outcome all = Outcome.NONE;
         for (int number = 0; number < steps() && all.isSafe(); number++) {
             Step step = step(cluster, number);
-            Outcome outcome = step.run(cluster, label() + "-" + number, writes, checksReads);
+            Outcome outcome = step.run(cluster, cluster.newKeyPrefix(label()), writes, checksReads);
             out.printf(
                     "  %s: %d writes, %d lost, %sreplicas %s, healthy after %.1f s, longest pause %.1f s%n",
                     step,

@@ -33,6 +33,9 @@ final class Step {
      */
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(3);
 
+    /** How long equal replicas may lack an acknowledged write. It is committed, but none may have applied it yet. */
+    private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(15);
+
     private final Fault fault;
     private final Member member;
 
@@ -76,7 +79,13 @@ final class Step {
                 readers.setPause(SLOW_PAUSE);
                 healthyAfter = cluster.awaitHealthy(name, RECOVERY_TIMEOUT);
             }
-            List<Replica> replicas = cluster.awaitEqualReplicas(RECOVERY_TIMEOUT);
+            List<Replica> replicas = cluster.awaitReplicas("equal replicas", RECOVERY_TIMEOUT, WriteCheck::difference);
+            if (!writes.lost(replicas).isEmpty()) {
+                replicas = cluster.awaitReplicas(
+                        "the replicas to apply the acknowledged writes",
+                        APPLY_TIMEOUT,
+                        latest -> writes.lost(latest).stream().findFirst().or(() -> WriteCheck.difference(latest)));
+            }
             cluster.checkContainers();
             List<Finding> lost = writes.lost(replicas);
             Optional<Finding> difference = WriteCheck.difference(replicas);

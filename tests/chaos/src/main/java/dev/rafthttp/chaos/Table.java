@@ -41,7 +41,7 @@ final class Table {
     /** Adds the safety checker's findings for all scenarios run on a cluster. */
     void add(Kind kind, SafetyLog found) {
         if (kind == Kind.OWN && found.checkers() == 0) {
-            safety.add(kind.label() + ": Raft safety was not checked, because CHECK_SAFETY is false");
+            safety.add(kind.label() + ": Raft safety was not checked, because the sidecars' checker is turned off");
             return;
         }
         safety.add(kind.label() + ": " + found.violations().size() + " Raft safety violations");

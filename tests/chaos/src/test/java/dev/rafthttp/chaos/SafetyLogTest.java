@@ -20,11 +20,19 @@ class SafetyLogTest {
         Path log = directory.resolve("log");
 
         Files.writeString(log, "relay-a_1 | " + begin + "relay-b_1 | " + begin + "etcd-a_1 | elected\n" + violation);
-        SafetyLog two = SafetyLog.read(log);
+        SafetyLog two = SafetyLog.read(log, Kind.ETCD);
         Files.writeString(log, "relay-a_1 | " + begin + "relay-b_1 | " + begin + "relay-c_1 | " + begin);
 
         assertThat(two).isEqualTo(new SafetyLog(2, List.of(violation.strip())));
         assertThat(two.isComplete()).isFalse();
-        assertThat(SafetyLog.read(log).isComplete()).isTrue();
+        assertThat(SafetyLog.read(log, Kind.ETCD).isComplete()).isTrue();
+    }
+
+    @Test
+    void shouldIgnoreWhatUsersNodeLogs() throws IOException {
+        String violation = "sidecar-b-1  | ERROR single-vote violated: member 1 voted twice";
+        Path log = Files.write(directory.resolve("log"), List.of("node-a-1     | constraint violated: x", violation));
+
+        assertThat(SafetyLog.read(log, Kind.OWN).violations()).containsExactly(violation);
     }
 }
