@@ -52,19 +52,18 @@ final class Violations {
         }
         count++;
         SafetyViolation violation = new SafetyViolation(
-                property,
-                group,
-                group == Envelope.NO_GROUP
-                        ? description
-                        : "in group " + Long.toUnsignedString(group) + ", " + description,
-                first,
-                second);
+                property, group, group == Envelope.NO_GROUP ? description : inGroup(description), first, second);
         if (kept.size() < MAX_KEPT) {
             kept.add(violation);
         }
         List<SafetyViolation> more = new ArrayList<>(pending);
         more.add(violation);
         pending = more;
+    }
+
+    /** A group's messages name replicas, whose IDs need not be those of the members that host them. */
+    private String inGroup(String description) {
+        return "in group " + Long.toUnsignedString(group) + ", " + description.replace("member ", "replica ");
     }
 
     /** Returns the violations added since the last call. */

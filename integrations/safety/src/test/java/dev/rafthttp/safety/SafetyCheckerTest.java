@@ -477,6 +477,18 @@ class SafetyCheckerTest {
     }
 
     @Test
+    void shouldBlameReplicaInGroup() {
+        checker.saw(5, grant(1, A, 2).build(), 0);
+        checker.saw(5, grant(1, B, 2).build(), 0);
+
+        assertThat(violations)
+                .singleElement()
+                .extracting(SafetyViolation::description)
+                .asString()
+                .startsWith("in group 5, replica 1 voted twice");
+    }
+
+    @Test
     void shouldEvictLeastRecentlyActiveGroup() {
         for (long group = 0; group <= MAX_GROUPS + 1; group++) {
             leadsGroup(group, 1 + group % 2);
