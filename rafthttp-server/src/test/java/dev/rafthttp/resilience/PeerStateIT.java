@@ -25,14 +25,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.management.JMException;
 import javax.management.ObjectName;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Checks that a transport retains nothing of the members that it no longer knows. */
-@Tag("stress")
 class PeerStateIT {
     private static final int MEMBERS = 8;
     private static final Duration TIMEOUT = Duration.ofSeconds(30);

@@ -44,14 +44,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Verifies that every application callback of member A may reenter the transport or throw. */
-@Tag("stress")
 class UserCodeIT {
     private static final ClusterId CLUSTER = new ClusterId(0xcafe);
     private static final MemberId A = new MemberId(0xa54);
