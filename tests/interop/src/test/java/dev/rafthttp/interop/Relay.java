@@ -26,7 +26,7 @@ final class Relay implements AutoCloseable {
     private static final Pattern STREAM_TIMEOUT =
             Pattern.compile(": (no data|no acknowledgement|write stalled) for [0-9]+ ms");
     private static final Pattern REQUEST_TIMEOUT =
-            Pattern.compile("failed to forward \\S+ to member \\S+: .*(?i:timeout|timed out)");
+            Pattern.compile("failed to forward \\S+ to member [^:]+: .*(?i:timeout|timed out)");
     private static final Pattern WARNING = Pattern.compile("^\\S+ (WARN|ERROR) ");
 
     /**
