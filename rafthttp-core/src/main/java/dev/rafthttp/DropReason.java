@@ -5,7 +5,7 @@ package dev.rafthttp;
  * or as in doubt.
  */
 public enum DropReason {
-    /** The lane's queue was full. */
+    /** The lane's queue was full or, for a snapshot, too many others were being sent to the peer. */
     QUEUE_FULL("queue_full"),
     /**
      * The message was still queued when its stream was lost, or when an earlier connection attempt or POST request

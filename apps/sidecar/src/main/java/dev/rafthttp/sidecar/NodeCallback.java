@@ -92,7 +92,7 @@ final class NodeCallback implements RaftCallback, TransportListener {
     public void reportRemoved(RemovedMemberException cause) {
         String description = events.removed(cause);
         // Ending the session calls the transport, which a non-blocking callback must not do.
-        executor.execute(() -> node.get().attachment.refuse(Goodbye.Reason.REASON_REMOVED, description));
+        executor.execute(() -> node.get().attachment.reject(Goodbye.Reason.REASON_REMOVED, description));
     }
 
     @Override

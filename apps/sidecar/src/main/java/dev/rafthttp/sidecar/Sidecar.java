@@ -309,7 +309,7 @@ public final class Sidecar implements Service {
             transport.close();
         }
         node.attachment()
-                .refuse(Goodbye.Reason.REASON_SHUTDOWN, "the sidecar is shutting down")
+                .reject(Goodbye.Reason.REASON_SHUTDOWN, "the sidecar is shutting down")
                 .toCompletableFuture()
                 .join();
         kill();

@@ -46,7 +46,7 @@ public final class Attachment {
 
     @GuardedBy("this") private @Nullable ToNode draining;
 
-    @GuardedBy("this") private @Nullable Goodbye refusal;
+    @GuardedBy("this") private @Nullable Goodbye rejection;
 
     /**
      * Counters for messages to the node.
@@ -82,8 +82,8 @@ public final class Attachment {
 
     /** Opens a session on a connection, and ends the current one. Call on the connection's reading thread. */
     synchronized void attach(NodeConnection connection, Hello hello) {
-        if (refusal != null) {
-            connection.goodbye(refusal.getReason(), refusal.getDetail());
+        if (rejection != null) {
+            connection.goodbye(rejection.getReason(), rejection.getDetail());
             return;
         }
         end(Goodbye.Reason.REASON_REPLACED, "another session was opened");
@@ -168,9 +168,9 @@ public final class Attachment {
     }
 
     /** Like {@link #end}, but also rejects all later sessions with the same reason. */
-    public synchronized CompletionStage<Void> refuse(Goodbye.Reason reason, String detail) {
-        if (refusal == null) {
-            refusal = Goodbye.newBuilder().setReason(reason).setDetail(detail).build();
+    public synchronized CompletionStage<Void> reject(Goodbye.Reason reason, String detail) {
+        if (rejection == null) {
+            rejection = Goodbye.newBuilder().setReason(reason).setDetail(detail).build();
         }
         return end(reason, detail);
     }
