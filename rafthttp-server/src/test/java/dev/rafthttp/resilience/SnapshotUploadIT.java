@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
@@ -125,7 +126,11 @@ class SnapshotUploadIT {
     }
 
     private JettyRaftTransport startLeader() {
-        JettyRaftTransport started = member(LEADER).build(leaderRaft);
+        return startLeader(member(LEADER));
+    }
+
+    private JettyRaftTransport startLeader(JettyRaftTransport.Builder builder) {
+        JettyRaftTransport started = builder.build(leaderRaft);
         started.addPeer(FOLLOWER, List.of(proxy.url()));
         started.start();
         return started;
@@ -243,18 +248,21 @@ class SnapshotUploadIT {
 
     @Test
     void shouldResumeWhenPartArrivesWhileReceiverWithExecutorCloses() throws IOException {
+        CompletableFuture<Void> opened = new CompletableFuture<>();
         CompletableFuture<Void> closing = new CompletableFuture<>();
         leader.close();
         follower.close();
-        // The executor never runs, so the close begins by dropping a queued message.
+        // The close ends the outbound streams after it has detached the node, and before it stops the server.
         follower = startFollower(member(FOLLOWER).callbackExecutor(task -> {}).listener(peer -> event -> {
-            if (event instanceof PeerEvent.Dropped) {
+            if (event instanceof PeerEvent.StreamOpened stream && stream.direction() == Direction.OUTBOUND) {
+                opened.complete(null);
+            } else if (event instanceof PeerEvent.StreamClosed closed && closed.direction() == Direction.OUTBOUND) {
                 closing.complete(null);
             }
         }));
-        leader = startLeader();
-        leader.send(TestMember.message(MessageType.MsgHeartbeat, 1, 2, 0));
-        await().until(() -> follower.status().peers().get(0).received() == 1);
+        leader = startLeader(member(LEADER).listen("127.0.0.1", 0));
+        follower.updatePeer(LEADER, leader.urls());
+        assertThat(opened).succeedsWithin(TIMEOUT);
         proxy.filter = (headers, body) -> {
             if (offsetOf(headers) >= HELD_FROM) {
                 offsets.add(offsetOf(headers));
@@ -265,7 +273,7 @@ class SnapshotUploadIT {
         await().until(() -> !offsets.isEmpty());
         CompletableFuture<Void> rejected = closing.thenRun(() -> {
             released.complete(null);
-            await().until(() -> outcome.isDone() || retries.contains("OUTBOUND BUSY"));
+            await().until(() -> outcome.isDone() || !retries.isEmpty());
         });
 
         follower.close();
