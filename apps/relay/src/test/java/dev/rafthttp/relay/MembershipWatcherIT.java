@@ -187,7 +187,7 @@ class MembershipWatcherIT {
                         "PUT /v1/members/b",
                         "{\"target\":\"" + a.url() + "\",\"name\":\"member-b\",\"frontend\":\""
                                 + listedB.peerUrls().get(0) + "\"}"))
-                .contains(" 400 ", "it is already used by member a");
+                .contains(" 400 ", "it is already used by member member-a (a)");
     }
 
     @Test
