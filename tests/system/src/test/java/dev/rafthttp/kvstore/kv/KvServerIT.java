@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.spi.TransportListener;
@@ -89,8 +90,8 @@ class KvServerIT {
                 JsonObject status = json(member, "/status");
                 assertThat(status.keySet())
                         .containsExactly("id", "name", "leader", "term", "appliedIndex", "keys", "digest");
-                assertThat(status.get("leader").getAsString())
-                        .isEqualTo(leaderNode().id().toString());
+                assertThat(status.get("leader"))
+                        .isEqualTo(new JsonPrimitive(leaderNode().id().toString()));
                 assertThat(status.get("keys").getAsInt()).isEqualTo(1);
                 assertThat(status.get("digest").getAsString())
                         .isEqualTo(json(leader(), "/status").get("digest").getAsString());
