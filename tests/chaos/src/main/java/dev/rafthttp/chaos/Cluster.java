@@ -88,11 +88,15 @@ final class Cluster implements AutoCloseable {
      * @throws TestFailure if they do not, or a container exits
      */
     void start() throws InterruptedException {
+        // An earlier run may have left its containers and data.
+        compose.close();
         if (kind == Kind.OWN) {
             Docker.buildIfMissing("rafthttp", checkout, progress);
             // Otherwise the tests would pass on an image from before the user's last change.
             progress.accept("building the nodes, if their file has a build");
             NAMES.forEach(name -> compose.build(kind.node(name)));
+            compose.create();
+            NAMES.forEach(name -> docker.disableRestarts(compose.container(kind.node(name))));
         }
         compose.up();
         NAMES.forEach(name -> members.add(member(name)));
@@ -103,9 +107,6 @@ final class Cluster implements AutoCloseable {
                         mapping(Map.Entry::getValue, joining(", "))))
                 .forEach((image, services) -> progress.accept(services + ": image " + image));
         if (kind == Kind.OWN) {
-            for (Member member : members) {
-                docker.disableRestarts(member.node());
-            }
             for (Member member : members) {
                 awaitSession(member);
             }

@@ -69,9 +69,13 @@ final class Compose implements AutoCloseable {
         compose(UP_TIMEOUT, "build", service);
     }
 
-    /** Cleans up after any earlier run and starts the containers. */
+    /** Creates the containers without starting them. */
+    void create() {
+        compose(UP_TIMEOUT, "up", "--no-start");
+    }
+
+    /** Starts the containers, and creates those that do not exist. */
     void up() {
-        close();
         compose(UP_TIMEOUT, "up", "--detach");
     }
 
