@@ -191,6 +191,8 @@ class ForwardingAccessIT {
                 renewals.add(connect(listener, ofB)
                         .send("POST /leases HTTP/1.1\nHost: a\nExpect: 100-continue\nContent-Length: 1\n\n"));
                 assertThat(renewals.get(i).headers()).startsWith("HTTP/1.1 100 ");
+                // On a busy machine, these handshakes together take longer than the relay's keep-alive timeout.
+                post.send("X-Handshakes: " + i + "\n");
             }
             for (int i = 0; i <= limits.unauthenticatedConnectionsPerAddress(); i++) {
                 idle.add(RawConnection.to(listener));
