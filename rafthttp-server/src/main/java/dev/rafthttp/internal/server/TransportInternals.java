@@ -20,7 +20,7 @@ public interface TransportInternals extends RaftTransport {
     /** The internal settings of a {@code JettyRaftTransport.Builder}. */
     interface Builder {
         /**
-         * Calls the callback directly, and logs none of its mistakes. Its {@code report} methods then run on the thread
+         * Calls the callback directly, without misuse warnings. Its {@code report} methods then run on the thread
          * of the event, so that reports never accumulate in a queue. They must be thread-safe, and must neither block
          * nor call the transport.
          */
