@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecarclient;
 
 import static dev.rafthttp.sidecarclient.Reports.LOG;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
@@ -109,7 +110,7 @@ public final class SidecarClient implements RaftTransport {
                 (task, pool) -> factory.newThread(task).start();
         threads = new ThreadPoolExecutor(
                 0, Integer.MAX_VALUE, 10, SECONDS, new SynchronousQueue<>(), factory, afterClose);
-        reportThread = new ThreadPoolExecutor(1, 1, 0, SECONDS, new LinkedBlockingQueue<>(), factory, afterClose);
+        reportThread = new ThreadPoolExecutor(1, 1, 1, MILLISECONDS, new LinkedBlockingQueue<>(), factory);
         MemoryBudget memory = MemoryBudget.ofProcess().newView();
         CallbackChain callbacks = new CallbackChain(
                 callback, Optional.ofNullable(builder.callbackExecutor), threads, memory.ledger(), System::nanoTime);
@@ -372,13 +373,15 @@ public final class SidecarClient implements RaftTransport {
 
     @Override
     public void close() {
-        context.callbacks().onExecutor().ifPresent(ExecutorCallback::close);
+        Optional<ExecutorCallback> onExecutor = context.callbacks().onExecutor();
+        onExecutor.ifPresent(ExecutorCallback::close);
         stop(null);
         if (!context.reports().isCurrentThread()) {
             // The caller may shut its executor down next, so submit the last reports first.
             CompletableFuture.allOf(snapshots.allReported(), stopped.exceptionally(failure -> null))
                     .completeOnTimeout(null, REPORT_TIMEOUT.toNanos(), NANOSECONDS)
                     .join();
+            onExecutor.ifPresent(callback -> callback.flush(REPORT_TIMEOUT.toMillis()));
         }
     }
 
@@ -410,7 +413,8 @@ public final class SidecarClient implements RaftTransport {
         context.reports().execute(() -> ClientSession.complete(stopped, failure));
         context.timer().shutdownNow();
         threads.shutdown();
-        reportThread.shutdown();
+        // Later reports must stay in order, so keep the queue, and let its thread exit whenever it is idle.
+        reportThread.allowCoreThreadTimeOut(true);
     }
 
     private URI url() {

@@ -581,6 +581,19 @@ class SidecarClientTest {
         assertThat(data.available()).isOne();
     }
 
+    @Test
+    void shouldReportSnapshotBeforeCompletingItsStageEvenAfterClose() {
+        client.close();
+
+        for (int i = 1; i <= 200; i++) {
+            CompletableFuture<Integer> reportsAtEnd = client.sendSnapshot(
+                            Envelope.of(message(MsgSnap, i)), InputStream.nullInputStream(), 0)
+                    .handle((done, failure) -> raft.snapshots().size());
+
+            assertThat(reportsAtEnd).succeedsWithin(TIMEOUT).isEqualTo(i);
+        }
+    }
+
     /** Runs the cases that all clients share. Their file describes the steps. */
     @ParameterizedTest(name = "{0}")
     @MethodSource("sharedCases")

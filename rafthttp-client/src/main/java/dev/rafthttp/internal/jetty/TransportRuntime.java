@@ -282,6 +282,7 @@ public final class TransportRuntime implements AutoCloseable {
         CloseDeadline left = closing();
         Interrupts.runUninterruptibly("close-" + name(), () -> stopPool(left));
         executor.awaitPending(left.leftMillis());
+        callbacks.flatMap(CallbackChain::onExecutor).ifPresent(callback -> callback.flush(left.leftMillis()));
         scheduler.close();
     }
 

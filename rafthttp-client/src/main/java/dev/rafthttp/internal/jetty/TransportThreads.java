@@ -8,6 +8,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,17 +24,16 @@ final class TransportThreads extends FallbackExecutor {
     private static final long KEEP_ALIVE_MILLIS = 100;
 
     private final Executor pool;
-    private final ThreadPoolExecutor spare;
+
+    /** The number of unfinished tasks, plus one until {@link #awaitPending} is called. */
+    private final AtomicInteger pending = new AtomicInteger(1);
+
+    private final CountDownLatch drained = new CountDownLatch(1);
 
     /** @param threadName the name of the spare daemon thread */
     TransportThreads(Executor pool, String threadName, OwnThreads own) {
-        this(pool, newSpare(threadName, own));
-    }
-
-    private TransportThreads(Executor pool, ThreadPoolExecutor spare) {
-        super(pool, spare);
+        super(pool, newSpare(threadName, own));
         this.pool = pool;
-        this.spare = spare;
     }
 
     private static ThreadPoolExecutor newSpare(String threadName, OwnThreads own) {
@@ -47,6 +47,24 @@ final class TransportThreads extends FallbackExecutor {
         return spare;
     }
 
+    @Override
+    public void execute(Runnable task) {
+        pending.incrementAndGet();
+        super.execute(() -> {
+            try {
+                task.run();
+            } finally {
+                release();
+            }
+        });
+    }
+
+    private void release() {
+        if (pending.decrementAndGet() == 0) {
+            drained.countDown();
+        }
+    }
+
     /** Returns whether the pool starts running a newly submitted task within the timeout. */
     boolean hasFreeThread(Duration timeout) {
         CountDownLatch started = new CountDownLatch(1);
@@ -54,14 +72,10 @@ final class TransportThreads extends FallbackExecutor {
         return Interrupts.awaitUninterruptibly(timeout.toMillis(), started::await);
     }
 
-    /** Waits for the spare thread to finish its tasks. Must be called after the pool has stopped. */
+    /** Waits until no task is left, including those that the tasks submit. Call once, as the transport closes. */
     void awaitPending(long millis) {
-        if (spare.getTaskCount() == spare.getCompletedTaskCount()) {
-            return;
-        }
-        CountDownLatch done = new CountDownLatch(1);
-        spare.execute(done::countDown);
-        if (!Interrupts.awaitUninterruptibly(millis, done::await)) {
+        release();
+        if (!Interrupts.awaitUninterruptibly(millis, drained::await)) {
             LOG.warn("close timed out with callbacks still pending");
         }
     }

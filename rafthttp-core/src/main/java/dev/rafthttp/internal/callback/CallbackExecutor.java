@@ -7,10 +7,12 @@ import dev.rafthttp.internal.util.SelectorThread;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +43,8 @@ final class CallbackExecutor {
     /** The delay after a rejection doubles from 1 ms up to this value, which is far below a heartbeat interval. */
     private static final int MAX_RETRY_MILLIS = 16;
 
+    private static final CountDownLatch SUBMITTED = new CountDownLatch(0);
+
     private final Executor executor;
     private final Executor pool;
     private final LongSupplier clock;
@@ -50,8 +54,11 @@ final class CallbackExecutor {
     private final Queue<Source> urgent = new ConcurrentLinkedQueue<>();
     private final Queue<Source> bulk = new ConcurrentLinkedQueue<>();
 
-    /** Whether a turn is being submitted, is waiting or is running. Whoever sets it must submit one. */
-    private final AtomicBoolean isScheduled = new AtomicBoolean();
+    /**
+     * Set while a turn is being submitted, is waiting or is running. Whoever sets it must submit one, and the latch
+     * opens when that is done.
+     */
+    private final AtomicReference<@Nullable CountDownLatch> scheduled = new AtomicReference<>();
 
     private final AtomicLong endedTurns = new AtomicLong();
     private volatile boolean closed;
@@ -89,10 +96,14 @@ final class CallbackExecutor {
     }
 
     private void schedule() {
-        if (isScheduled.get() || !isScheduled.compareAndSet(false, true)) {
+        if (isScheduled()) {
             return;
         }
-        Runnable submit = () -> submit(1);
+        CountDownLatch submitted = new CountDownLatch(1);
+        if (!scheduled.compareAndSet(null, submitted)) {
+            return;
+        }
+        Runnable submit = () -> submit(submitted, 1);
         if (SelectorThread.isCurrent()) {
             SelectorThread.defer(submit);
         } else {
@@ -100,19 +111,19 @@ final class CallbackExecutor {
         }
     }
 
-    private void submit(int retryMillis) {
+    private void submit(CountDownLatch submitted, int retryMillis) {
         String failure = new Turn().submit();
         if (failure == null) {
-            return;
-        }
-        if (closed) {
+            submitted.countDown();
+        } else if (closed) {
             log.warn("the callback executor {}; close the transport before shutting down its executor", failure);
-            isScheduled.set(false);
-            return;
+            scheduled.set(null);
+            submitted.countDown();
+        } else {
+            log.warn("the callback executor {}; retrying, while received messages wait", failure);
+            CompletableFuture.delayedExecutor(retryMillis, TimeUnit.MILLISECONDS, pool)
+                    .execute(() -> submit(submitted, Math.min(2 * retryMillis, MAX_RETRY_MILLIS)));
         }
-        log.warn("the callback executor {}; retrying, while received messages wait", failure);
-        CompletableFuture.delayedExecutor(retryMillis, TimeUnit.MILLISECONDS, pool)
-                .execute(() -> submit(Math.min(2 * retryMillis, MAX_RETRY_MILLIS)));
     }
 
     /** One task on the node's executor. */
@@ -191,17 +202,19 @@ final class CallbackExecutor {
             return ++batch < BATCH_MESSAGES && !isOtherPriorityDue && reports.isEmpty() && !closed && !isOver();
         }
 
-        /**
-         * An interrupt must reach the executor, and must not fail the next call. After the close, the executor may
-         * accept no further task, so this one delivers the remaining reports.
-         */
+        /** An interrupt must reach the executor, and must not fail the next call. */
         private boolean isOver() {
-            return Interrupts.isSet() || (clock.getAsLong() - startNanos >= TURN_NANOS && !closed);
+            return Interrupts.isSet() || clock.getAsLong() - startNanos >= TURN_NANOS;
         }
 
         private void end() {
             endedTurns.incrementAndGet();
-            isScheduled.set(false);
+            scheduled.set(null);
+            // After the close, the executor may accept no further task, so this one delivers the remaining reports.
+            while (closed && !Interrupts.isSet() && !reports.isEmpty() && scheduled.compareAndSet(null, SUBMITTED)) {
+                runReport();
+                scheduled.set(null);
+            }
             if (!reports.isEmpty() || (!closed && (!urgent.isEmpty() || !bulk.isEmpty()))) {
                 schedule();
             }
@@ -209,7 +222,7 @@ final class CallbackExecutor {
     }
 
     boolean isScheduled() {
-        return isScheduled.get();
+        return scheduled.get() != null;
     }
 
     long endedTurns() {
@@ -219,6 +232,19 @@ final class CallbackExecutor {
     /** Stops delivering messages, which their sources must then drop. Reports are still delivered, without retries. */
     void close() {
         closed = true;
+    }
+
+    /** Implements {@link ExecutorCallback#flush}. */
+    void flush(long millis) {
+        if (reports.isEmpty()) {
+            return;
+        }
+        // A turn that has just ended may not have scheduled its successor yet.
+        schedule();
+        CountDownLatch submitted = scheduled.get();
+        if (submitted != null && !Interrupts.awaitUninterruptibly(millis, submitted::await)) {
+            log.warn("close timed out before the callback executor accepted the last reports");
+        }
     }
 
     boolean isClosed() {

@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Reports wait in order. Equal ones are coalesced, and none is dropped.
  * </ul>
  *
- * <p>Thread-safe. No method blocks or calls the node's executor, except on a selector thread after its reads.
+ * <p>Thread-safe. Only {@link #flush} blocks. No method calls the node's executor, except on a selector thread after
+ * its reads.
  */
 public final class ExecutorCallback implements RaftCallback {
     /**
@@ -213,5 +214,13 @@ public final class ExecutorCallback implements RaftCallback {
     public void close() {
         executor.close();
         calls.forEach(Call::cancel);
+    }
+
+    /**
+     * Waits until the node's executor has accepted a task for the reports so far, so that it may be shut down. Does not
+     * wait for that task to run. Call after {@link #close}.
+     */
+    public void flush(long millis) {
+        executor.flush(millis);
     }
 }

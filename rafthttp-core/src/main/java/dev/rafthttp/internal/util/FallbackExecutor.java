@@ -36,7 +36,7 @@ public class FallbackExecutor implements Executor {
     }
 
     @Override
-    public final void execute(Runnable task) {
+    public void execute(Runnable task) {
         PoolTask pooled = new PoolTask(task);
         try {
             pool.execute(pooled);

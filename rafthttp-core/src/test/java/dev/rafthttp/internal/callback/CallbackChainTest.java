@@ -29,6 +29,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.ManualExecutor;
+import dev.rafthttp.testkit.Timeouts;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Instant;
@@ -345,6 +346,24 @@ class CallbackChainTest {
         assertThat(proposal).isCompletedExceptionally();
         assertThat(dropped(DropReason.CLOSED)).isOne();
         assertThat(config.memory().usedBytes()).isZero();
+    }
+
+    @Test
+    void shouldWaitForSubmissionOfLastReportsButNotForTheirDelivery() {
+        ExecutorCallback callback = chain.onExecutor().orElseThrow();
+        callback.close();
+        callback.reportUnreachable(PEER);
+        Thread closer = new Thread(() -> callback.flush(Timeouts.LONG.toMillis()));
+
+        closer.start();
+        await().until(() -> closer.getState() == Thread.State.TIMED_WAITING);
+        pool.runAll();
+        await().until(() -> !closer.isAlive());
+        executor = FULL;
+        raftThread.runAll();
+
+        assertThat(calls).containsExactly("unreachable 2");
+        assertThat(log.warnings()).isEmpty();
     }
 
     @Test
