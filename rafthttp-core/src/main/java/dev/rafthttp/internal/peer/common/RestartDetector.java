@@ -25,11 +25,15 @@ public final class RestartDetector {
         NODE_ACTIVE
     }
 
+    private static final Incarnation NO_MESSAGE_YET = new Incarnation("", 0);
+
     private final Supplier<@Nullable Incarnation> responder;
     private final Clock clock;
     private final long outageNanos;
     private volatile Consumer<Sign> listener = sign -> {};
-    private volatile @Nullable Incarnation active;
+
+    /** The responder when its node last sent a message. Null means that it was unknown. */
+    private volatile @Nullable Incarnation active = NO_MESSAGE_YET;
 
     @GuardedBy("this") private @Nullable Incarnation requester;
 

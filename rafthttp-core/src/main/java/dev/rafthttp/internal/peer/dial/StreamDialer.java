@@ -83,7 +83,8 @@ final class StreamDialer {
 
     /**
      * Whether the peer's return has given a dial a second chance, and no dial has opened or failed for good since. This
-     * limits how long messages wait for a peer that keeps returning but cannot be reached.
+     * limits how long messages wait for a peer that keeps returning but cannot be reached. A new process or node gets
+     * a chance of its own.
      */
     private boolean hasExtendedWait;
 
@@ -156,7 +157,7 @@ final class StreamDialer {
         if (mode == Mode.REDIAL
                 && dial != null
                 && dial.state == State.DIALING
-                && (!hasExtendedWait || sign == Sign.RESTARTED)) {
+                && (!hasExtendedWait || sign != Sign.REACHABLE)) {
             hasExtendedWait = true;
             dial.predatesReturn = true;
             // Waiting longer for this URL would delay the one at which the peer may have returned.

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the fallback from streams to batches, backoff, and the renewal of streams. */
 class StreamDialerTest {
@@ -300,6 +301,27 @@ class StreamDialerTest {
         assertThat(dials).hasSize(2);
         assertThat(harness.status(Lane.MESSAGE).queuedMessages()).isOne();
 
+        failDial();
+        assertThat(harness.status(Lane.MESSAGE).queuedMessages()).isZero();
+    }
+
+    /** A sidecar sends requests before its node has attached, and rejects every dial until then. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldKeepResponseWhenFirstMessageOfNodeOvertakesRejectionOfDial(boolean hasRejectedBefore) {
+        followPeer();
+        if (hasRejectedBefore) {
+            request("a");
+            harness.peer.identity().incarnationAnnounced(new Incarnation("a", 0));
+            failDial();
+        }
+
+        PeerParts.restarts(harness.peer).nodeActive();
+        harness.send(heartbeat(1));
+        failDial();
+        assertThat(harness.status(Lane.MESSAGE).queuedMessages()).isOne();
+
+        PeerParts.restarts(harness.peer).nodeActive();
         failDial();
         assertThat(harness.status(Lane.MESSAGE).queuedMessages()).isZero();
     }
