@@ -86,6 +86,8 @@ class SessionTest extends SidecarPair {
         }
         TokenFile token = TokenFile.read(Files.writeString(directory.resolve("token"), "secret"));
         SidecarOptions plain = optionsOfA();
+        // Start b first, so that it accepts a's first dials.
+        b();
         start(new SidecarOptions(
                 plain.cluster(),
                 plain.transport(),
@@ -99,11 +101,7 @@ class SessionTest extends SidecarPair {
         }
 
         try (TestNode a = TestNode.attach(new NodeSocket.Address(url, Optional.of("secret"), context), HELLO)) {
-            b();
             awaitStreams(nodeB);
-            // The first message from b's node makes a dial it again, in case it had not attached at the last dial.
-            receiver().send(reply(1));
-            assertThat(a.nextMessage()).isEqualTo(reply(1));
             for (int bytes : new int[] {0, 100_000, 3 << 20}) {
                 a.send(padded(1, bytes));
                 assertThat(receiver().nextMessage()).isEqualTo(padded(1, bytes));
@@ -248,6 +246,12 @@ class SessionTest extends SidecarPair {
         sendUntilReceived(1);
         send(padded(2, 128 << 10));
         assertThat(sender().nextLoss(DropReason.TOO_LARGE).getDetail()).contains("65536");
+        // The drop is reported again as the peer's loss. The lane does that before it writes the next message, and the
+        // session may write one membership result ahead of it.
+        sendUntilReceived(1);
+        sync(sender());
+        sync(sender());
+        sender().unread(ToNode.FrameCase.LOSS).clear();
 
         receiver().close();
         b.close();
