@@ -422,14 +422,31 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
 
         /**
          * Enables TLS with the application's own context, as an alternative to {@link #tls}. A dialed peer's
-         * certificate must match the host in its URL. Unlike with {@link #tls}, client certificates are not bound to
-         * members, and open streams are not renewed when keys or trust change.
+         * certificate must match the host in its URL. With client authentication, a sender's certificate must {@linkplain
+         * MemberBinding#BY_HOST match the host} in one of its URLs too. Unlike with {@link #tls}, open streams are not
+         * renewed when keys or trust change.
          *
          * @param context an initialized context, used for listening and dialing
          * @param clientCertAuth whether to require a trusted client certificate
          */
         public Builder sslContext(SSLContext context, boolean clientCertAuth) {
-            tlsContext = new TlsContext(requireNonNull(context, "context"), clientCertAuth);
+            return sslContext(context, clientCertAuth, clientCertAuth ? MemberBinding.BY_HOST : MemberBinding.NONE);
+        }
+
+        /**
+         * Like {@link #sslContext(SSLContext, boolean)}, but chooses how client certificates are bound to members.
+         *
+         * @param binding {@link MemberBinding#BY_HOST}, which requires client authentication, or {@link
+         *     MemberBinding#NONE}, which lets any trusted certificate act as any member. Others require {@link #tls}
+         */
+        public Builder sslContext(SSLContext context, boolean clientCertAuth, MemberBinding binding) {
+            check(
+                    !isByName(binding),
+                    "cannot bind certificates by " + binding + " with an SSLContext; use tls() with PEM files");
+            check(
+                    clientCertAuth || binding.templates().isEmpty(),
+                    "a member binding requires client certificate authentication");
+            tlsContext = new TlsContext(requireNonNull(context, "context"), clientCertAuth, binding);
             listensWithTls = true;
             return this;
         }
@@ -455,7 +472,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
 
         /** Enables TLS only for dialing, like {@link #dialTls(PeerTls)}, but uses the application's own TLS context. */
         public Builder dialTls(SSLContext context) {
-            tlsContext = new TlsContext(requireNonNull(context, "context"), false);
+            tlsContext = new TlsContext(requireNonNull(context, "context"), false, MemberBinding.NONE);
             onlyDialsWithTls = true;
             return this;
         }
@@ -703,8 +720,12 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         private static boolean restrictsCertificates(PeerTls files) {
-            List<String> names = files.binding().templates();
-            return files.crlFile().isPresent() || !(names.isEmpty() || names.equals(MemberBinding.BY_HOST.templates()));
+            return files.crlFile().isPresent() || isByName(files.binding());
+        }
+
+        private static boolean isByName(MemberBinding binding) {
+            List<String> names = binding.templates();
+            return !names.isEmpty() && !names.equals(MemberBinding.BY_HOST.templates());
         }
 
         private static PeerTls readable(PeerTls files) {

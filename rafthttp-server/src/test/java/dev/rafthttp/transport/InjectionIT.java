@@ -10,6 +10,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.tls.MemberBinding;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -115,6 +116,33 @@ class InjectionIT {
         connect(tls(context(new TestCa("injected"), "127.0.0.1"), false), tls(context(ca, "127.0.0.1"), true));
 
         assertRejected();
+    }
+
+    @Test
+    void shouldRejectClientCertificateForAnotherHost() throws Exception {
+        connect(tls(context(ca, "127.0.0.3"), true), tls(context(ca, "127.0.0.1"), true));
+
+        await().until(() -> transports.get(1).status().peers().get(0).impersonated() > 0);
+        assertRejected();
+    }
+
+    @Test
+    void shouldAcceptClientCertificateForAnotherHostWhenBindingIsOff() throws Exception {
+        SSLContext ofTwo = context(ca, "127.0.0.1");
+        connect(tls(context(ca, "127.0.0.3"), true), builder -> builder.sslContext(ofTwo, true, MemberBinding.NONE));
+
+        assertDelivered();
+    }
+
+    @Test
+    void shouldRejectBindingThatContextCannotEnforce() throws Exception {
+        JettyRaftTransport.Builder builder = JettyRaftTransport.builder(ONE, CLUSTER);
+        SSLContext context = context(ca);
+
+        assertThatThrownBy(() -> builder.sslContext(context, true, MemberBinding.byName("CN={id}")))
+                .hasMessageContainingAll("CN={id}", "PEM files");
+        assertThatThrownBy(() -> builder.sslContext(context, false, MemberBinding.BY_HOST))
+                .hasMessageContaining("requires client certificate authentication");
     }
 
     @Test

@@ -9,6 +9,7 @@ import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.spi.Compression;
+import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.time.Duration;
@@ -47,8 +48,8 @@ public record TransportConfig(
         Optional<ScheduledExecutorService> scheduler,
         boolean isCallbackDirect) {
 
-    /** An application-provided TLS context, and whether it requires client certificates. */
-    public record TlsContext(SSLContext context, boolean clientCertAuth) {}
+    /** An application-provided TLS context, whether it requires client certificates, and how it binds them. */
+    public record TlsContext(SSLContext context, boolean clientCertAuth, MemberBinding binding) {}
 
     /** Returns whether this member has TLS settings, for listening or for dialing. */
     public boolean hasTls() {

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.config.TransportConfig.TlsContext;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.http.ClientTrust;
 import dev.rafthttp.internal.peer.Peer;
@@ -32,6 +33,7 @@ final class CertificateGuard {
         this.binding = config.tls()
                 .filter(PeerTls::clientCertAuth)
                 .map(PeerTls::binding)
+                .or(() -> config.tlsContext().map(TlsContext::binding))
                 .orElse(MemberBinding.NONE);
     }
 

@@ -102,7 +102,7 @@ class SecuritySettingsIT {
                 return client == Client.VALID || client == Client.OTHER_CA;
             }
             return this == CONTEXT_ON_OWN_SERVER || this == CONTEXT_MOUNTED
-                    ? client == Client.NO_CERTIFICATE || client == Client.OTHER_CA
+                    ? client == Client.NO_CERTIFICATE || client == Client.OTHER_CA || client == Client.OTHER_MEMBER
                     : client != Client.VALID;
         }
     }
