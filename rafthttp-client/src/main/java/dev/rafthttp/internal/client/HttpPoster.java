@@ -3,6 +3,7 @@ package dev.rafthttp.internal.client;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.send.Poster;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
@@ -10,13 +11,10 @@ import dev.rafthttp.raftpb.Message;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.eclipse.jetty.client.BufferingResponseListener;
 import org.eclipse.jetty.client.HttpClient;
-import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.Result;
 import org.eclipse.jetty.http.HttpStatus;
@@ -26,20 +24,17 @@ final class HttpPoster implements Poster {
 
     private static final int MAX_RESPONSE_BYTES = 64 << 10;
 
+    private final PeerEnvironment environment;
     private final HttpClient http;
     private final RequestHeaders headers;
     private final Supplier<Peer> peerSupplier;
-    private final long readTimeoutNanos;
 
-    /**
-     * @param peerSupplier supplies the peer, which is created after its poster
-     * @param readTimeout the base idle timeout for a post, extended according to the round-trip time
-     */
-    HttpPoster(HttpClient http, RequestHeaders headers, Supplier<Peer> peerSupplier, Duration readTimeout) {
+    /** @param peerSupplier supplies the peer, which is created after its poster */
+    HttpPoster(PeerEnvironment environment, HttpClient http, RequestHeaders headers, Supplier<Peer> peerSupplier) {
+        this.environment = environment;
         this.http = http;
         this.headers = headers;
         this.peerSupplier = peerSupplier;
-        this.readTimeoutNanos = readTimeout.toNanos();
     }
 
     @Override
@@ -50,43 +45,40 @@ final class HttpPoster implements Poster {
             return;
         }
         List<ByteBuffer> body = List.of(ByteBuffer.wrap(message.toByteArray()));
-        Request post = http.newRequest(base);
+        AbortableRequest post = new AbortableRequest(http.newRequest(base));
         outcome.abortable(post::abort);
-        headers.preparePost(post, peer)
+        headers.preparePost(post.request(), peer)
                 .path(Protocol.PIPELINE_PATH)
                 .headers(fields -> {
                     if (peer.dialect() == Dialect.PUSH) {
                         fields.put(UploadHeaders.CONTENT_DIGEST, UploadHeaders.crc32c(body));
                     }
                 })
-                .idleTimeout(peer.health().detector().closeNanos(readTimeoutNanos), TimeUnit.NANOSECONDS)
                 // Jetty fires this event once it has a connection, just before the first write.
                 .onRequestBegin(request -> outcome.begun())
                 .onRequestContent((request, content) -> outcome.progressed())
                 .onResponseHeaders(response ->
                         ResponseErrors.closeUnlessSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204))
-                .body(RequestBodies.of(Protocol.PROTOBUF, body))
-                .send(new BufferingResponseListener(MAX_RESPONSE_BYTES) {
-                    @Override
-                    public void onComplete(Result result) {
-                        Response response = result.getResponse();
-                        boolean accepted =
-                                ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204);
-                        // The write fails if the peer rejects the request before reading the whole body. In that case,
-                        // report the rejection rather than the write failure.
-                        if (result.getResponseFailure() != null || accepted && result.isFailed()) {
-                            outcome.failed(result.getFailure());
-                        } else if (accepted) {
-                            outcome.delivered();
-                        } else {
-                            outcome.rejected(ResponseErrors.ofPost(
-                                    headers.cluster(),
-                                    peer.id(),
-                                    base,
-                                    response,
-                                    getContentAsString(StandardCharsets.UTF_8)));
-                        }
-                    }
-                });
+                .body(RequestBodies.of(Protocol.PROTOBUF, body));
+        // The read timeout corresponds to etcd's ConnReadTimeout.
+        long readNanos = environment.config().timers().readTimeout().toNanos();
+        PostDeadline.start(environment, post, peer.health().detector().closeNanos(readNanos));
+        post.send(new BufferingResponseListener(MAX_RESPONSE_BYTES) {
+            @Override
+            public void onComplete(Result result) {
+                Response response = result.getResponse();
+                boolean accepted = ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204);
+                // The write fails if the peer rejects the request before reading the whole body. In that case,
+                // report the rejection rather than the write failure.
+                if (result.getResponseFailure() != null || accepted && result.isFailed()) {
+                    outcome.failed(result.getFailure());
+                } else if (accepted) {
+                    outcome.delivered();
+                } else {
+                    outcome.rejected(ResponseErrors.ofPost(
+                            headers.cluster(), peer.id(), base, response, getContentAsString(StandardCharsets.UTF_8)));
+                }
+            }
+        });
     }
 }

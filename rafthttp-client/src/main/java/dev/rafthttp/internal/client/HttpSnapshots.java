@@ -64,10 +64,9 @@ final class HttpSnapshots implements SnapshotClient {
     public SnapshotTransfer post(BodyWriter body, SnapshotDelivery delivery) {
         // WIRE: omit "Expect: 100-continue". If Go's server rejects a request with that header partway through the
         // body, it does not drain the rest of the body. The connection is then reset, and the response is lost.
-        Request request = headers.preparePost(http.newRequest(delivery.url()), peer)
-                .path(Protocol.SNAPSHOT_PATH)
-                .idleTimeout(environment.config().timers().snapshotTimeout().toMillis(), TimeUnit.MILLISECONDS);
-        return new OutboundSnapshot(headers.cluster(), peerId, body, delivery, request);
+        Request request =
+                headers.preparePost(http.newRequest(delivery.url()), peer).path(Protocol.SNAPSHOT_PATH);
+        return new OutboundSnapshot(environment, peerId, body, delivery, request);
     }
 
     @Override

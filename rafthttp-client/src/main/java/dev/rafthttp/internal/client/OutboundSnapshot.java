@@ -6,6 +6,7 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
+import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.snapshot.BodyWriter;
 import dev.rafthttp.internal.snapshot.SnapshotTransfer;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class OutboundSnapshot extends BufferingResponseListener implements SnapshotTransfer {
     private static final int MAX_RESPONSE_BYTES = 64 << 10;
 
+    private final PeerEnvironment environment;
     private final ClusterId cluster;
     private final MemberId peer;
     private final BodyWriter writer;
@@ -43,9 +45,11 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
     private volatile boolean isConnected;
 
     /** @param request the fully configured request, without a body */
-    OutboundSnapshot(ClusterId cluster, MemberId peer, BodyWriter writer, SnapshotDelivery delivery, Request request) {
+    OutboundSnapshot(
+            PeerEnvironment environment, MemberId peer, BodyWriter writer, SnapshotDelivery delivery, Request request) {
         super(MAX_RESPONSE_BYTES);
-        this.cluster = cluster;
+        this.environment = environment;
+        this.cluster = environment.config().clusterId();
         this.peer = peer;
         this.writer = writer;
         this.delivery = delivery;
@@ -65,6 +69,10 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
     @Override
     public CompletionStage<Void> send() {
         delivery.meter().resumed(0);
+        PostDeadline.start(
+                environment,
+                request,
+                environment.config().timers().snapshotTimeout().toNanos());
         request.send(this);
         writer.writeTo(body);
         return outcome;

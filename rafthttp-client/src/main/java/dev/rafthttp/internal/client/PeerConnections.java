@@ -61,9 +61,7 @@ final class PeerConnections {
             boolean remote) {
         this.environment = environment;
         this.http = http;
-        // Posts use the read timeout, which corresponds to etcd's ConnReadTimeout.
-        poster = new HttpPoster(
-                http, headers, this::peer, environment.config().timers().readTimeout());
+        poster = new HttpPoster(environment, http, headers, this::peer);
 
         peer = new Peer(environment, id, urls, dialect, remote, poster);
         dialers = peer.newDialers(new HttpConnector(environment, http, headers, peer));

@@ -4,6 +4,7 @@ import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.client.connector.ForwardProxy;
 import dev.rafthttp.internal.client.connector.PeerAddresses;
+import dev.rafthttp.internal.config.Timers;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.jetty.TransportRuntime;
@@ -71,7 +72,7 @@ final class PeerHttpClient {
                 .ifPresent(files -> ClientTls.limitAge(transport, files.files().renewalStep()));
         // Dials have their own adaptive timeout. If a connection is established after its dial has timed out, the next
         // dial uses the connection.
-        Duration connectTimeout = config.timers().dialTimeout().multipliedBy(CONNECT_TIMEOUT_MULTIPLIER);
+        Duration connectTimeout = connectTimeout(config.timers());
         ClientConnector connector = transport.getClientConnector();
         connector.setSelectors(1);
         connector.setByteBufferPool(SharedBufferPool.INSTANCE);
@@ -117,6 +118,10 @@ final class PeerHttpClient {
     /** Stops the client and closes all connections. */
     void stop() throws Exception {
         http.stop();
+    }
+
+    static Duration connectTimeout(Timers timers) {
+        return timers.dialTimeout().multipliedBy(CONNECT_TIMEOUT_MULTIPLIER);
     }
 
     /** Returns the timeout after which idle connections and the cached destinations of removed peers expire. */
