@@ -8,7 +8,8 @@ import java.util.List;
  * peer. This lets the local member catch up if it missed the configuration change that added the current leader. See
  * etcd's {@code addRemoteFromRequest}.
  *
- * <p>The policy also decides whether a peer that appears to have moved may be dialed at its advertised URLs.
+ * <p>The policy also decides whether a peer that appears to have moved may be dialed at its advertised URLs, or
+ * at the source address of its streams.
  *
  * <p>The policy is consulted only for senders that pass the cluster ID, TLS and {@link RaftCallback#isIdRemoved}
  * checks.
@@ -27,7 +28,8 @@ public interface RemotePolicy {
     /**
      * Returns whether to accept a sender. Called on any thread, and must not block. An exception rejects the sender.
      *
-     * @param urls the URLs that the sender advertises in {@code X-PeerURLs}
+     * @param urls the URLs that the sender advertises in {@code X-PeerURLs}, or a peer's URLs with its source address
+     *     in place of the host name
      */
     boolean allows(MemberId id, List<URI> urls);
 }

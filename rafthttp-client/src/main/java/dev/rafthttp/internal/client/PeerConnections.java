@@ -31,6 +31,7 @@ final class PeerConnections {
     /** Whether this is a remote that has only posted so far. Guarded by the {@link PeerTable}. */
     boolean isDialectGuessed;
 
+    private final SourceAddress source;
     private final Poster poster;
     private final Peer peer;
     private final Dialers dialers;
@@ -61,6 +62,7 @@ final class PeerConnections {
             boolean remote) {
         this.environment = environment;
         this.http = http;
+        source = new SourceAddress(id);
         poster = new HttpPoster(environment, http, headers, this::peer);
 
         peer = new Peer(environment, id, urls, dialect, remote, poster);
@@ -111,6 +113,10 @@ final class PeerConnections {
         boolean hasStream = Stream.of(StreamType.values()).anyMatch(peer.streams()::hasStreamDialedByPeer);
         return (hasStream && (hasSent || !isNeeded))
                 || !peer.stats().snapshots().isEmpty();
+    }
+
+    SourceAddress source() {
+        return source;
     }
 
     Dialers dialers() {

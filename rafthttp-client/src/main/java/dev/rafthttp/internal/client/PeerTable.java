@@ -7,14 +7,17 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.net.PeerUrls;
+import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerRegistry;
+import dev.rafthttp.internal.peer.common.Incarnation;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.tls.PeerTls;
+import java.net.InetAddress;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Comparator;
@@ -30,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.eclipse.jetty.util.HostPort;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -82,6 +86,11 @@ final class PeerTable implements PeerRegistry {
         headers = new RequestHeaders(environment);
         remoteLog = new RateLimitedLogger(PeerTable.class, environment.scheduler()::nanoTime);
         advertise(config.peerUrls());
+        http.jetty()
+                .fallBackTo(new SourceFallback(
+                        config.clusterId(),
+                        id -> Optional.ofNullable(peers.get(id)).map(PeerConnections::source),
+                        http::addressesOf));
     }
 
     /** Starts the HTTP client and the existing peers. Peers that are added later start immediately. */
@@ -380,6 +389,31 @@ final class PeerTable implements PeerRegistry {
         if (!urls.isEmpty() && (urls.stream().anyMatch(peer.urls().urls()::contains) || isAllowed(peer.id(), urls))) {
             peer.urls().advertised(urls);
         }
+    }
+
+    @Override
+    public void recordSourceAddress(Peer peer, Optional<InetAddress> address, @Nullable Incarnation sender) {
+        PeerConnections connections = peers.get(peer.id());
+        if (connections == null || !connections.peer().equals(peer)) {
+            return;
+        }
+        InetAddress allowed = address.filter(source -> mayDial(peer, source)).orElse(null);
+        if (connections.source().recordStream(allowed, sender)) {
+            connections.dialers().peerMoved();
+        }
+    }
+
+    /** Returns whether a source address may stand in for a peer's host names. */
+    private boolean mayDial(Peer peer, InetAddress source) {
+        if (peer.dialect() != Dialect.PUSH || config.forwardProxy().isPresent()) {
+            return false;
+        }
+        List<URI> urls = peer.urls().urls().stream()
+                .filter(url -> !UrlHost.isLiteral(UrlHost.of(url).name()))
+                .map(url -> URI.create(url.getScheme() + "://" + HostPort.normalizeHost(source.getHostAddress()) + ":"
+                        + UrlHost.of(url).port()))
+                .toList();
+        return !urls.isEmpty() && isAllowed(peer.id(), urls);
     }
 
     /**

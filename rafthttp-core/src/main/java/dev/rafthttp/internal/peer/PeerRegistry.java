@@ -2,9 +2,12 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.peer.common.Incarnation;
+import java.net.InetAddress;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** The server's view of the current peers. Implemented by the client module's peer manager. Thread-safe. */
 public interface PeerRegistry {
@@ -30,6 +33,14 @@ public interface PeerRegistry {
      * fallback in case the peer has moved.
      */
     default void recordAdvertisedUrls(Peer peer, List<URI> urls) {}
+
+    /**
+     * Records where a peer's accepted stream came from. If the remote policy allows that address, it is used as a
+     * fallback in case the peer's host name is stale.
+     *
+     * @param address empty if it is unknown, as behind a proxy
+     */
+    default void recordSourceAddress(Peer peer, Optional<InetAddress> address, @Nullable Incarnation sender) {}
 
     /** Returns the URLs that this member advertises; possibly none. */
     List<URI> advertisedUrls();

@@ -87,6 +87,11 @@ final class Admission {
         return stream;
     }
 
+    /** Records where a stream came from. Call after all checks, so that a rejected request cannot redirect our dials. */
+    void recordSource(NewStream stream, HttpServletRequest request) {
+        senders.recordSource(stream.peer(), request);
+    }
+
     /** Admits the headers of {@code POST /raft} or {@code POST /raft/snapshot}. */
     AdmittedPost admitPost(HttpServletRequest request, HttpServletResponse response) throws RejectedException {
         Recipient recipient = replays.bind(request, response);

@@ -19,11 +19,14 @@ import dev.rafthttp.internal.protocol.RemovalCheck;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import jakarta.servlet.http.HttpServletRequest;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import org.eclipse.jetty.ee11.servlet.ServletContextRequest;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -144,6 +147,19 @@ final class Senders {
     void claimStream(Peer peer, StreamType type, HttpServletRequest request) throws RejectedException {
         StreamOrigin origin = origin(request);
         rejectIfDuplicate(peer, origin, peer.identity().claimStream(type, origin));
+    }
+
+    /** Records where an accepted stream came from. */
+    void recordSource(Peer peer, HttpServletRequest request) {
+        registry.recordSourceAddress(peer, sourceAddress(request), Incarnation.of(request::getHeader));
+    }
+
+    private static Optional<InetAddress> sourceAddress(HttpServletRequest request) {
+        return !Proxies.isProxied(ServletContextRequest.getServletContextRequest(request)
+                                .getHeaders())
+                        && Exchanges.metaData(request).getRemoteSocketAddress() instanceof InetSocketAddress remote
+                ? Optional.ofNullable(remote.getAddress())
+                : Optional.empty();
     }
 
     private Peer resolveSender(MemberId id, HttpServletRequest request) throws RejectedException {

@@ -56,6 +56,7 @@ final class StreamServlet extends HttpServlet {
             AdmittedStream admitted = admission.admitStream(request, response);
             if (admitted instanceof NewStream stream) {
                 Extensions extensions = negotiate(stream, request);
+                admission.recordSource(stream, request);
                 attach(stream, extensions, request);
             } else if (admitted instanceof NextBatch batch) {
                 receive(batch, request, response);

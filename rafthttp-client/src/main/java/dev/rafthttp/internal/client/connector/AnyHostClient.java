@@ -2,10 +2,16 @@ package dev.rafthttp.internal.client.connector;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.net.UrlHost;
+import java.net.Inet6Address;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.eclipse.jetty.client.Connection;
 import org.eclipse.jetty.client.Destination;
 import org.eclipse.jetty.client.HttpClient;
@@ -33,6 +39,15 @@ public class AnyHostClient extends HttpClient {
 
     private final AddressOrder order = new AddressOrder();
     private volatile Consumer<List<InetSocketAddress>> dialListener = addresses -> {};
+    private volatile Fallback fallback = member -> Optional.empty();
+
+    /** Supplies an address to dial after those of a member's host name. No method may block. */
+    public interface Fallback {
+        Optional<InetAddress> addressOf(MemberId member);
+
+        /** Receives every response, whichever address it came from. */
+        default void onHeaders(Response response) {}
+    }
 
     /** Creates a client with the given transport. */
     public AnyHostClient(HttpClientTransport transport) {
@@ -44,16 +59,75 @@ public class AnyHostClient extends HttpClient {
      * created by {@link ClientTls#transport}.
      */
     public void resolveWith(SocketAddressResolver resolver) {
-        setSocketAddressResolver((host, port, context, promise) -> resolver.resolve(
-                host,
-                port,
-                context,
-                Promise.from(
-                        found -> {
-                            dialListener.accept(found);
-                            promise.succeeded(PeerConnector.race(order.sort(found), context));
-                        },
-                        promise::failed)));
+        setSocketAddressResolver((host, port, context, promise) ->
+                resolver.resolve(host, port, context, new Lookup(host, port, context, promise)));
+    }
+
+    /** Receives the result of a DNS lookup, and passes the addresses to dial to Jetty, which starts to connect. */
+    private final class Lookup implements Promise<List<InetSocketAddress>> {
+        private final String host;
+        private final int port;
+        private final Map<String, Object> context;
+        private final Promise<List<InetSocketAddress>> jetty;
+
+        /** The member whose host name is resolved. Empty for an IP literal. */
+        private final Optional<MemberId> member;
+
+        Lookup(String host, int port, Map<String, Object> context, Promise<List<InetSocketAddress>> jetty) {
+            this.host = host;
+            this.port = port;
+            this.context = context;
+            this.jetty = jetty;
+            member = !UrlHost.isLiteral(host) && context.get(Destination.CONTEXT_KEY) instanceof Destination destination
+                    ? Optional.ofNullable(ClientTls.memberOf(destination.getOrigin()))
+                    : Optional.empty();
+        }
+
+        @Override
+        public void succeeded(List<InetSocketAddress> found) {
+            dialListener.accept(found);
+            connect(order.sort(found), fallbackAddress());
+        }
+
+        @Override
+        public void failed(Throwable cause) {
+            Optional<InetSocketAddress> last = fallbackAddress();
+            if (last.isPresent()) {
+                connect(List.of(), last);
+            } else {
+                jetty.failed(cause);
+            }
+        }
+
+        private void connect(List<InetSocketAddress> resolved, Optional<InetSocketAddress> last) {
+            jetty.succeeded(PeerConnector.race(
+                    Stream.concat(resolved.stream(), last.stream()).distinct().toList(), context));
+            // If a new address has just been recorded, the restart for it may have missed this connect.
+            Optional<InetSocketAddress> latest = fallbackAddress();
+            if (latest.isPresent() && !latest.equals(last)) {
+                member.ifPresent(AnyHostClient.this::restartConnects);
+            }
+        }
+
+        private Optional<InetSocketAddress> fallbackAddress() {
+            return member.flatMap(fallback::addressOf).map(address -> new InetSocketAddress(withHost(address), port));
+        }
+
+        /** Jetty takes the name for SNI and for the certificate check from the address. */
+        private InetAddress withHost(InetAddress address) {
+            try {
+                return address instanceof Inet6Address ipv6 && ipv6.getScopeId() != 0
+                        ? Inet6Address.getByAddress(host, ipv6.getAddress(), ipv6.getScopeId())
+                        : InetAddress.getByAddress(host, address.getAddress());
+            } catch (UnknownHostException invalidLength) {
+                throw new AssertionError(invalidLength);
+            }
+        }
+    }
+
+    /** Sets the fallback for requests that are tagged with a member. Requires {@link #resolveWith}, and no proxy. */
+    public void fallBackTo(Fallback next) {
+        fallback = next;
     }
 
     /** Sets the listener that receives the host's addresses before each new connection. It must not block. */
@@ -63,7 +137,7 @@ public class AnyHostClient extends HttpClient {
 
     @Override
     public Request newRequest(URI url) {
-        return order.track(newRequestToAnyHost(url));
+        return order.track(newRequestToAnyHost(url)).onResponseHeaders(fallback::onHeaders);
     }
 
     private Request newRequestToAnyHost(URI url) {

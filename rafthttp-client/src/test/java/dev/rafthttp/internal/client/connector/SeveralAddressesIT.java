@@ -159,6 +159,29 @@ class SeveralAddressesIT {
     }
 
     @Test
+    void shouldDialFallbackLastAlthoughItWorkedLast() throws Exception {
+        InetSocketAddress stale = unused();
+        InetSocketAddress source = serve(unused(), 200);
+        resolveTo(stale);
+        http.fallBackTo(member -> Optional.of(source.getAddress()));
+
+        assertThat(get(source.getPort())).succeedsWithin(TIMEOUT);
+        dialed.clear();
+        assertThat(get(source.getPort())).succeedsWithin(TIMEOUT);
+
+        assertThat(dialed).startsWith(stale, source);
+    }
+
+    @Test
+    void shouldDialFallbackWhenItAppearsWhileConnectStarts() throws Exception {
+        InetSocketAddress source = serve(unused(), 200);
+        resolveTo(addressOf(silent()));
+        http.fallBackTo(member -> dialed.isEmpty() ? Optional.empty() : Optional.of(source.getAddress()));
+
+        assertThat(get(source.getPort())).succeedsWithin(TIMEOUT);
+    }
+
+    @Test
     void shouldFailWhenEveryAddressRefuses() throws Exception {
         resolveTo(unused(), unused());
 
@@ -203,8 +226,12 @@ class SeveralAddressesIT {
     }
 
     private CompletableFuture<Integer> get() {
+        return get(2380);
+    }
+
+    private CompletableFuture<Integer> get(int port) {
         return new CompletableResponseListener(
-                        http.newRequest(URI.create("http://peer.test:2380/")).tag(PEER))
+                        http.newRequest(URI.create("http://peer.test:" + port)).tag(PEER))
                 .send()
                 .thenApply(ContentResponse::getStatus);
     }

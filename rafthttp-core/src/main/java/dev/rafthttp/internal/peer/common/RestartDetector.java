@@ -21,6 +21,8 @@ public final class RestartDetector {
         RESTARTED,
         /** The first request came after an outage, or from a peer that was not known yet. */
         REACHABLE,
+        /** A stream came from a new address, which the pending connects do not try. */
+        MOVED,
         /** A new node has sent a message. A sidecar keeps its outbound streams, so there may be no request. */
         NODE_ACTIVE
     }

@@ -41,12 +41,18 @@ public final class Dialers {
         }
     }
 
+    /** Starts the pending connects and the waiting dials again, because there is a new address to try. */
+    public void peerMoved() {
+        peerReturned(Sign.MOVED);
+    }
+
     private void peerReturned(Sign sign) {
         // Tell the lanes on this thread, which may be about to deliver a message to which Raft responds at once.
         lanes.forEach(lane -> lane.expectStream(sign));
         mailbox.executeLater(() -> {
             // Even a new dial would wait for the connect of an earlier one, which outlives its timeout.
-            if (sign != Sign.NODE_ACTIVE && lanes.stream().anyMatch(StreamDialer::needsStream)) {
+            if (sign == Sign.MOVED
+                    || (sign != Sign.NODE_ACTIVE && lanes.stream().anyMatch(StreamDialer::needsStream))) {
                 connector.restartConnects();
             }
             lanes.forEach(lane -> lane.onPeerReturned(sign));
