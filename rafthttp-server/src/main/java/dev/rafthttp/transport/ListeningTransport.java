@@ -7,7 +7,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.internal.callback.CallbackChain;
-import dev.rafthttp.internal.callback.ExecutorCallback;
+import dev.rafthttp.internal.callback.ExecutorHandoff;
 import dev.rafthttp.internal.client.PeerControl;
 import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.http.HttpConnections;
@@ -128,7 +128,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     }
 
     /** Stops the calls on the node's executor, and the acknowledgement of messages that would only be dropped. */
-    private void stopReceiving(ExecutorCallback callback) {
+    private void stopReceiving(ExecutorHandoff callback) {
         // Suspend the uploads first, so that they resume after a restart. An upload fails if its node detaches.
         uploads.ifPresent(Uploads::close);
         callback.close();

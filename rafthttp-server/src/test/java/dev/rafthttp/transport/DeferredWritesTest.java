@@ -8,7 +8,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.util.SelectorThread;
+import dev.rafthttp.internal.util.IoThread;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
@@ -52,7 +52,7 @@ class DeferredWritesTest {
             // thread rather than on this one.
             await().untilAsserted(() -> {
                 writes.clear();
-                SelectorThread.runTurn(() -> {
+                IoThread.runTurn(() -> {
                     for (int i = 0; i < 100; i++) {
                         sender.send(response);
                     }

@@ -5,8 +5,8 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.util.Interrupts;
+import dev.rafthttp.internal.util.IoThread;
 import dev.rafthttp.internal.util.RateLimitedLogger;
-import dev.rafthttp.internal.util.SelectorThread;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -57,7 +57,7 @@ final class Reports implements Executor {
 
     /** Submits the executor's task from this thread, so that a report precedes whatever is executed here next. */
     private void callRaft(Consumer<RaftCallback> report) {
-        SelectorThread.runTurn(() -> call(() -> report.accept(callback)));
+        IoThread.runTurn(() -> call(() -> report.accept(callback)));
     }
 
     private void call(Runnable report) {

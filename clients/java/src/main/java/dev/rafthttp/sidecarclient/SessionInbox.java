@@ -5,15 +5,15 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.callback.ExecutorCallback;
+import dev.rafthttp.internal.callback.ExecutorHandoff;
 import dev.rafthttp.internal.config.Capacities;
 import dev.rafthttp.internal.queue.DirectDispatcher;
 import dev.rafthttp.internal.queue.Dispatcher;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.Interrupts;
+import dev.rafthttp.internal.util.IoThread;
 import dev.rafthttp.internal.util.LogText;
-import dev.rafthttp.internal.util.SelectorThread;
 import dev.rafthttp.internal.util.Stages;
 import java.io.IOException;
 import java.util.Map;
@@ -37,12 +37,12 @@ final class SessionInbox implements Dispatcher.Handler {
      * The queues are larger than the library's, so that they hold all that Raft has in flight. A full one pauses the
      * whole session, and heartbeats then wait until the node has processed the entries in the sockets' buffers.
      */
-    private static final ExecutorCallback.Limits LIMITS =
-            new ExecutorCallback.Limits(Capacities.DEFAULT.queueMessages(), Integer.MAX_VALUE, 32 << 20);
+    private static final ExecutorHandoff.Limits LIMITS =
+            new ExecutorHandoff.Limits(Capacities.DEFAULT.queueMessages(), Integer.MAX_VALUE, 32 << 20);
 
     private final ClientSession.Context context;
     private final BooleanSupplier isLive;
-    private final @Nullable ExecutorCallback onExecutor;
+    private final @Nullable ExecutorHandoff onExecutor;
 
     /** The node's callback, behind the executor if there is one. */
     private final RaftCallback node;
@@ -70,7 +70,7 @@ final class SessionInbox implements Dispatcher.Handler {
             return RaftCallback.ACCEPTED;
         }
         // Like a selector, this thread submits the executor's task itself.
-        SelectorThread.runTurn(() -> mayRead = target.dispatch(envelope));
+        IoThread.runTurn(() -> mayRead = target.dispatch(envelope));
         return Objects.requireNonNullElse(mayRead, RaftCallback.ACCEPTED);
     }
 

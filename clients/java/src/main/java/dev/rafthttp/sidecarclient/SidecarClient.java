@@ -15,7 +15,7 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.internal.callback.CallbackChain;
-import dev.rafthttp.internal.callback.ExecutorCallback;
+import dev.rafthttp.internal.callback.ExecutorHandoff;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Interrupts;
@@ -373,8 +373,8 @@ public final class SidecarClient implements RaftTransport {
 
     @Override
     public void close() {
-        Optional<ExecutorCallback> onExecutor = context.callbacks().onExecutor();
-        onExecutor.ifPresent(ExecutorCallback::close);
+        Optional<ExecutorHandoff> onExecutor = context.callbacks().onExecutor();
+        onExecutor.ifPresent(ExecutorHandoff::close);
         stop(null);
         if (!context.reports().isCurrentThread()) {
             // The caller may shut its executor down next, so submit the last reports first.

@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.jetty;
 
-import dev.rafthttp.internal.util.SelectorThread;
+import dev.rafthttp.internal.util.IoThread;
 import dev.rafthttp.internal.util.Yielder;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
@@ -126,7 +126,7 @@ public final class ContentReader {
         if (Thread.currentThread().equals(executorThread)) {
             read(Long.MAX_VALUE, true);
         } else {
-            SelectorThread.runTurn(() -> read(TURN_BYTES, true));
+            IoThread.runTurn(() -> read(TURN_BYTES, true));
         }
     }
 

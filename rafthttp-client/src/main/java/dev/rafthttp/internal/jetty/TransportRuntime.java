@@ -15,8 +15,8 @@ import dev.rafthttp.internal.tls.TlsUsage;
 import dev.rafthttp.internal.util.CertificateNames;
 import dev.rafthttp.internal.util.CloseDeadline;
 import dev.rafthttp.internal.util.Interrupts;
+import dev.rafthttp.internal.util.IoThread;
 import dev.rafthttp.internal.util.LogText;
-import dev.rafthttp.internal.util.SelectorThread;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.tls.MemberBinding;
@@ -245,7 +245,7 @@ public final class TransportRuntime implements AutoCloseable {
      * steps on a new thread and returns immediately.
      */
     public void runShutdown(Runnable steps) {
-        if (ownThreads.includesCurrent() || SelectorThread.isCurrent()) {
+        if (ownThreads.includesCurrent() || IoThread.isCurrent()) {
             Thread closer = new Thread(steps, name() + "-close");
             closer.setDaemon(true);
             closer.start();

@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.jetty;
 
-import dev.rafthttp.internal.util.SelectorThread;
+import dev.rafthttp.internal.util.IoThread;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
@@ -81,7 +81,7 @@ public class TurnLimitedEndPoint extends SocketChannelEndPoint implements Execut
 
     /** Returns whether a turn is over after it has read the given number of bytes in the given time. */
     protected boolean isTurnOver(long bytes, long nanos) {
-        return bytes >= MIN_TURN_BYTES && nanos >= (SelectorThread.isCurrent() ? SELECTOR_TURN_NANOS : POOL_TURN_NANOS);
+        return bytes >= MIN_TURN_BYTES && nanos >= (IoThread.isCurrent() ? SELECTOR_TURN_NANOS : POOL_TURN_NANOS);
     }
 
     /** Runs a task of this connection on a thread other than the selector's. */
@@ -102,7 +102,7 @@ public class TurnLimitedEndPoint extends SocketChannelEndPoint implements Execut
             return null;
         }
         if (mayUseSelectorThread() && Invocable.getInvocationType(task) == InvocationType.NON_BLOCKING) {
-            return Invocable.from(InvocationType.NON_BLOCKING, () -> SelectorThread.runTurn(task));
+            return Invocable.from(InvocationType.NON_BLOCKING, () -> IoThread.runTurn(task));
         }
         try {
             execute(task);
@@ -131,7 +131,7 @@ public class TurnLimitedEndPoint extends SocketChannelEndPoint implements Execut
         bytesRead = before + Math.max(0, filled);
         // A short read means that the socket is empty. Record this, because Jetty would otherwise make four more system
         // calls to confirm it.
-        if (buffer.limit() < buffer.capacity() && SelectorThread.isCurrent()) {
+        if (buffer.limit() < buffer.capacity() && IoThread.isCurrent()) {
             drainedBy = Thread.currentThread();
         }
         return filled;
@@ -139,7 +139,7 @@ public class TurnLimitedEndPoint extends SocketChannelEndPoint implements Execut
 
     @Override
     public boolean flush(ByteBuffer... buffers) throws IOException {
-        if (!SelectorThread.isCurrent()) {
+        if (!IoThread.isCurrent()) {
             return super.flush(buffers);
         }
         long before = bytesWritten;

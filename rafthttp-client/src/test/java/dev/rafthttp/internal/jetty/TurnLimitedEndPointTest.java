@@ -3,7 +3,7 @@ package dev.rafthttp.internal.jetty;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.internal.util.SelectorThread;
+import dev.rafthttp.internal.util.IoThread;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
@@ -66,19 +66,19 @@ class TurnLimitedEndPointTest {
             while (socket.fill(BufferUtil.allocate(BLOCK_BYTES)) > 0) {
                 client.write(ByteBuffer.allocate(BLOCK_BYTES));
             }
-            return SelectorThread.isCurrent();
+            return IoThread.isCurrent();
         });
 
         assertThat(startedOnSelector).isEqualTo(type == InvocationType.NON_BLOCKING);
         assertThat(whenReadable(socket, type, () -> {
                     assertThat(socket.fill(BufferUtil.allocate(BLOCK_BYTES))).isEqualTo(BLOCK_BYTES);
-                    return SelectorThread.isCurrent();
+                    return IoThread.isCurrent();
                 }))
                 .as("second turn runs on the selector")
                 .isFalse();
 
         client.write(ByteBuffer.allocate(1));
-        assertThat(whenReadable(socket, type, SelectorThread::isCurrent)).isEqualTo(startedOnSelector);
+        assertThat(whenReadable(socket, type, IoThread::isCurrent)).isEqualTo(startedOnSelector);
     }
 
     @Test
@@ -93,7 +93,7 @@ class TurnLimitedEndPointTest {
             socket.write(resumed, ByteBuffer.allocate(1));
             return null;
         });
-        SelectorThread.runTurn(flood);
+        IoThread.runTurn(flood);
 
         flood.get(30, SECONDS);
         resumed.get(30, SECONDS);

@@ -6,8 +6,8 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.internal.util.IoThread;
 import dev.rafthttp.internal.util.RateLimitedLogger;
-import dev.rafthttp.internal.util.SelectorThread;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -82,7 +82,7 @@ final class BlockingWatch {
     /** Returns a decorator that watches {@code execute} on selector threads. A pool thread may wait there. */
     Executor ofExecute(Executor executor) {
         return task -> {
-            if (SelectorThread.isCurrent()) {
+            if (IoThread.isCurrent()) {
                 watch(true, () -> executor.execute(task));
             } else {
                 executor.execute(task);

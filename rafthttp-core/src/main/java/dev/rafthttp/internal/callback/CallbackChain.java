@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Assembles what lies between the library and an application's callback, and warns of the application's mistakes. Calls
- * pass an {@link ExecutorCallback} if the application has an executor, and otherwise a {@link BlockingWatch}. A {@link
+ * pass an {@link ExecutorHandoff} if the application has an executor, and otherwise a {@link BlockingWatch}. A {@link
  * StageWatch} follows. Thread-safe.
  */
 public final class CallbackChain {
@@ -31,7 +31,7 @@ public final class CallbackChain {
     private final RateLimitedLogger log;
     private final BlockingWatch blocking;
     private final StageWatch stages;
-    private final Optional<ExecutorCallback> onExecutor;
+    private final Optional<ExecutorHandoff> onExecutor;
     private final RaftCallback first;
 
     // Owned by the timer.
@@ -50,7 +50,7 @@ public final class CallbackChain {
         blocking = new BlockingWatch(clock);
         stages = new StageWatch(LedgerCallback.wrap(callback, ledger), clock);
         onExecutor = executor.map(present ->
-                new ExecutorCallback(blocking.ofIsIdRemoved(stages), blocking.ofExecute(present), pool, clock));
+                new ExecutorHandoff(blocking.ofIsIdRemoved(stages), blocking.ofExecute(present), pool, clock));
         first = onExecutor.isPresent() ? onExecutor.get() : blocking.ofAllMethods(stages);
     }
 
@@ -72,7 +72,7 @@ public final class CallbackChain {
         return peer -> Optional.ofNullable(stalledStages.get(peer)).or(() -> stalledExecutor);
     }
 
-    private Optional<Instant> checkExecutor(ExecutorCallback callback) {
+    private Optional<Instant> checkExecutor(ExecutorHandoff callback) {
         long progress = callback.progress();
         stalledChecks = callback.isBusy() && progress == checkedProgress ? stalledChecks + 1 : 0;
         checkedProgress = progress;
@@ -90,7 +90,7 @@ public final class CallbackChain {
     }
 
     /** Returns the callback that runs on the application's executor, if it has one. */
-    public Optional<ExecutorCallback> onExecutor() {
+    public Optional<ExecutorHandoff> onExecutor() {
         return onExecutor;
     }
 }

@@ -23,9 +23,9 @@ final class ExecutorDispatcher implements Dispatcher {
     private final BacklogSource bulkBacklog;
 
     ExecutorDispatcher(
-            CallbackExecutor executor,
+            TurnScheduler executor,
             MemoryBudget budget,
-            ExecutorCallback.Limits limits,
+            ExecutorHandoff.Limits limits,
             LongSupplier clock,
             Handler handler) {
         urgent = new PeerQueue(executor, false, budget, limits, handler);
@@ -52,8 +52,8 @@ final class ExecutorDispatcher implements Dispatcher {
     }
 
     /** Lets turns drain a backlog. */
-    private static final class BacklogSource implements CallbackExecutor.Source {
-        private final CallbackExecutor executor;
+    private static final class BacklogSource implements TurnScheduler.Source {
+        private final TurnScheduler executor;
         private final boolean isBulk;
         private final Backlog backlog;
 
@@ -61,7 +61,7 @@ final class ExecutorDispatcher implements Dispatcher {
         private final AtomicBoolean isAdded = new AtomicBoolean();
 
         BacklogSource(
-                CallbackExecutor executor,
+                TurnScheduler executor,
                 boolean isBulk,
                 MemoryBudget budget,
                 int maxMessages,
@@ -85,7 +85,7 @@ final class ExecutorDispatcher implements Dispatcher {
         }
 
         @Override
-        public void deliver(CallbackExecutor.Turn turn) {
+        public void deliver(TurnScheduler.Turn turn) {
             isAdded.set(false);
             while (backlog.deliverNext()) {
                 if (!turn.onDelivered()) {

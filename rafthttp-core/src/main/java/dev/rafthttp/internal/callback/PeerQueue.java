@@ -25,11 +25,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe. State is guarded by this object's monitor, which is not held while calling other code.
  */
-final class PeerQueue implements CallbackExecutor.Source {
-    private final CallbackExecutor executor;
+final class PeerQueue implements TurnScheduler.Source {
+    private final TurnScheduler executor;
     private final boolean isBulk;
     private final MemoryBudget budget;
-    private final ExecutorCallback.Limits limits;
+    private final ExecutorHandoff.Limits limits;
     private final Dispatcher.Handler handler;
 
     @GuardedBy("this") private final Deque<Item> items = new ArrayDeque<>();
@@ -52,10 +52,10 @@ final class PeerQueue implements CallbackExecutor.Source {
             Envelope envelope, long bytes, @Nullable CompletableFuture<Void> backpressure) {}
 
     PeerQueue(
-            CallbackExecutor executor,
+            TurnScheduler executor,
             boolean isBulk,
             MemoryBudget budget,
-            ExecutorCallback.Limits limits,
+            ExecutorHandoff.Limits limits,
             Dispatcher.Handler handler) {
         this.executor = executor;
         this.isBulk = isBulk;
@@ -93,8 +93,8 @@ final class PeerQueue implements CallbackExecutor.Source {
     }
 
     @Override
-    public void deliver(CallbackExecutor.Turn turn) {
-        List<Item> batch = take(CallbackExecutor.BATCH_MESSAGES);
+    public void deliver(TurnScheduler.Turn turn) {
+        List<Item> batch = take(TurnScheduler.BATCH_MESSAGES);
         int delivered = 0;
         CompletionStage<Void> accepted = RaftCallback.ACCEPTED;
         try {

@@ -9,7 +9,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportStatus.Removal;
-import dev.rafthttp.internal.callback.ExecutorCallback;
+import dev.rafthttp.internal.callback.ExecutorHandoff;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.util.Failures;
@@ -102,7 +102,7 @@ public final class RaftReports {
         Drop drop = new Drop(peer, group, reason);
         // Exempt drops for unknown peers from the limit. Only the local Raft node can cause them, and an unknown peer
         // is never reported as unreachable.
-        if (reason != DropReason.UNKNOWN_PEER && waitingDrops.size() >= ExecutorCallback.MAX_WAITING_DROPS) {
+        if (reason != DropReason.UNKNOWN_PEER && waitingDrops.size() >= ExecutorHandoff.MAX_WAITING_DROPS) {
             return waitingDrops.contains(drop);
         }
         if (waitingDrops.add(drop)) {

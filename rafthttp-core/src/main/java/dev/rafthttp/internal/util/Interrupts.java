@@ -52,7 +52,7 @@ public final class Interrupts {
     public static void restore(boolean wasSet) {
         if (wasSet) {
             Thread.currentThread().interrupt();
-        } else if (isSet() && (OWNED.get() || SelectorThread.isCurrent())) {
+        } else if (isSet() && (OWNED.get() || IoThread.isCurrent())) {
             clear();
         }
     }

@@ -23,7 +23,7 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.receive.TestStream;
-import dev.rafthttp.internal.util.SelectorThread;
+import dev.rafthttp.internal.util.IoThread;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -181,8 +181,8 @@ class CallbackChainTest {
 
         runAll();
 
-        assertThat(calls.indexOf("MsgApp 1")).isEqualTo(CallbackExecutor.MAX_OVERTAKES);
-        assertThat(calls.indexOf("MsgApp 2")).isEqualTo(2 * CallbackExecutor.MAX_OVERTAKES + 1);
+        assertThat(calls.indexOf("MsgApp 1")).isEqualTo(TurnScheduler.MAX_OVERTAKES);
+        assertThat(calls.indexOf("MsgApp 2")).isEqualTo(2 * TurnScheduler.MAX_OVERTAKES + 1);
     }
 
     @Test
@@ -350,7 +350,7 @@ class CallbackChainTest {
 
     @Test
     void shouldWaitForSubmissionOfLastReportsButNotForTheirDelivery() {
-        ExecutorCallback callback = chain.onExecutor().orElseThrow();
+        ExecutorHandoff callback = chain.onExecutor().orElseThrow();
         callback.close();
         callback.reportUnreachable(PEER);
         Thread closer = new Thread(() -> callback.flush(Timeouts.LONG.toMillis()));
@@ -421,7 +421,7 @@ class CallbackChainTest {
     void shouldNameExecutorWhenItBlocksSelectorThread() {
         executor = task -> check(3);
 
-        SelectorThread.runTurn(() -> receive(MsgApp, 1));
+        IoThread.runTurn(() -> receive(MsgApp, 1));
 
         assertThat(log.warnings()).singleElement().asString().contains("execute method has blocked transport thread");
     }

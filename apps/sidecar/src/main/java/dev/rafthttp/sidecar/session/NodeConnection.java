@@ -3,7 +3,7 @@ package dev.rafthttp.sidecar.session;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.memory.Quota;
-import dev.rafthttp.internal.util.SelectorThread;
+import dev.rafthttp.internal.util.IoThread;
 import dev.rafthttp.session.FromNode;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.session.ToNode;
@@ -229,7 +229,7 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
     private Runnable read(ByteBuffer buffer) throws IOException {
         int budget = MAX_SELECTOR_BYTES;
         while (true) {
-            if (SelectorThread.isCurrent() && decoder.bufferedBytes() > MAX_SELECTOR_BYTES) {
+            if (IoThread.isCurrent() && decoder.bufferedBytes() > MAX_SELECTOR_BYTES) {
                 return () -> exchange.executor().execute(this::onFillable);
             }
             if (early != null) {
@@ -248,7 +248,7 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
                 return () -> scheduler.schedule(() -> getEndPoint().fillInterested(readable), PAUSE);
             }
             // End the turn, which writes what was read to the peers.
-            if (count == 0 || (SelectorThread.isCurrent() && (budget -= count) <= 0)) {
+            if (count == 0 || (IoThread.isCurrent() && (budget -= count) <= 0)) {
                 return () -> getEndPoint().fillInterested(readable);
             }
         }
@@ -299,8 +299,8 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
 
         void signal() {
             if (!signaled.get() && signaled.compareAndSet(false, true)) {
-                if (SelectorThread.isCurrent()) {
-                    SelectorThread.defer(wakeUp);
+                if (IoThread.isCurrent()) {
+                    IoThread.defer(wakeUp);
                 } else {
                     try {
                         getExecutor().execute(wakeUp);

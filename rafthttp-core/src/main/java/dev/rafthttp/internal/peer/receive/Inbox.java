@@ -5,7 +5,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.callback.ExecutorCallback;
+import dev.rafthttp.internal.callback.ExecutorHandoff;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.common.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
@@ -90,7 +90,7 @@ public final class Inbox {
         if (node == null) {
             return null;
         }
-        if (!(node instanceof ExecutorCallback) && Dispatcher.pausesStream(envelope)) {
+        if (!(node instanceof ExecutorHandoff) && Dispatcher.pausesStream(envelope)) {
             try {
                 return process(recipient, node, lane, envelope);
             } finally {
@@ -199,10 +199,10 @@ public final class Inbox {
         NodeQueues(Recipient recipient, RaftCallback node) {
             int maxMessages = environment.config().capacities().queueMessages();
             this.recipient = recipient;
-            this.dispatcher = node instanceof ExecutorCallback onExecutor
+            this.dispatcher = node instanceof ExecutorHandoff onExecutor
                     ? onExecutor.newDispatcher(
                             environment.memory(),
-                            new ExecutorCallback.Limits(maxMessages, maxMessages, EXECUTOR_QUEUE_BYTES),
+                            new ExecutorHandoff.Limits(maxMessages, maxMessages, EXECUTOR_QUEUE_BYTES),
                             this)
                     : new DirectDispatcher(
                             environment.memory(),
@@ -222,13 +222,13 @@ public final class Inbox {
             }
             CompletionStage<Void> accepted;
             try {
-                RaftCallback target = node instanceof ExecutorCallback onExecutor ? onExecutor.target() : node;
+                RaftCallback target = node instanceof ExecutorHandoff onExecutor ? onExecutor.target() : node;
                 accepted = Inbox.this.process(recipient, target, lane, envelope);
             } catch (Error reported) {
                 accepted = CompletableFuture.failedStage(reported);
             }
             // An interrupt on the node's executor belongs to the node.
-            if (!(node instanceof ExecutorCallback)) {
+            if (!(node instanceof ExecutorHandoff)) {
                 Interrupts.clear();
             }
             return Stages.isDone(accepted)

@@ -17,9 +17,9 @@ import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.Invariants;
+import dev.rafthttp.internal.util.IoThread;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Mailbox;
-import dev.rafthttp.internal.util.SelectorThread;
 import dev.rafthttp.raftpb.Message;
 import java.net.URI;
 import java.util.concurrent.CompletableFuture;
@@ -104,7 +104,7 @@ public final class Pipeline {
 
     private boolean step() {
         mailbox.assertCurrent();
-        if (SelectorThread.isCurrent() && queue.bytes() > SELECTOR_BYTES && inFlight.get() < maxInFlight) {
+        if (IoThread.isCurrent() && queue.bytes() > SELECTOR_BYTES && inFlight.get() < maxInFlight) {
             mailbox.endTurn();
             flusher.signal();
             return false;

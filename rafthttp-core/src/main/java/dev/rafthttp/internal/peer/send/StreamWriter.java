@@ -25,9 +25,9 @@ import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.Invariants;
+import dev.rafthttp.internal.util.IoThread;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Mailbox;
-import dev.rafthttp.internal.util.SelectorThread;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.List;
 import java.util.Objects;
@@ -484,9 +484,9 @@ public final class StreamWriter {
         }
         if (!flusher.isIdle()) {
             flusher.signalLater();
-        } else if (SelectorThread.isCurrent()) {
+        } else if (IoThread.isCurrent()) {
             if (!isFlushDeferred.get() && !isFlushDeferred.getAndSet(true)) {
-                SelectorThread.defer(deferredFlush);
+                IoThread.defer(deferredFlush);
             }
         } else if (!isAttached() || shouldWriteInline(clock.nanoTime())) {
             flusher.signal();
@@ -550,7 +550,7 @@ public final class StreamWriter {
 
     /** Encodes the next messages. Returns whether there is anything to write now. */
     private boolean encodeNext(OutboundStream stream) {
-        if (SelectorThread.isCurrent() && queue.bytes() > SELECTOR_BYTES) {
+        if (IoThread.isCurrent() && queue.bytes() > SELECTOR_BYTES) {
             mailbox.endTurn();
             flusher.signal();
             return false;

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A callback that runs on the node's executor, one call at a time. The library and the sidecar's client share it.
- * Everything but {@link #isIdRemoved} passes through one {@link CallbackExecutor}:
+ * Everything but {@link #isIdRemoved} passes through one {@link TurnScheduler}:
  *
  * <ul>
  *   <li>The messages of a peer's streams wait in the queues of a {@linkplain #newDispatcher dispatcher}.
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Only {@link #flush} blocks. No method calls the node's executor, except on a selector thread after
  * its reads.
  */
-public final class ExecutorCallback implements RaftCallback {
+public final class ExecutorHandoff implements RaftCallback {
     /**
      * The maximum number of pending drop reports: one per 8 KiB of heap, up to 65,536. A limit is needed because a peer
      * can report drops for any number of groups.
@@ -44,7 +44,7 @@ public final class ExecutorCallback implements RaftCallback {
     public static final int MAX_WAITING_DROPS = (int) Math.min(1 << 16, MemoryBudget.HEAP_BYTES >> 13);
 
     private final RaftCallback target;
-    private final CallbackExecutor executor;
+    private final TurnScheduler executor;
     private final LongSupplier clock;
     private final RateLimitedLogger log;
 
@@ -65,11 +65,11 @@ public final class ExecutorCallback implements RaftCallback {
     private record Drop(MemberId peer, long group, DropReason reason) {}
 
     /** @param pool submits tasks to {@code executor}, which may block it. Must not reject tasks */
-    public ExecutorCallback(RaftCallback target, Executor executor, Executor pool, LongSupplier clock) {
+    public ExecutorHandoff(RaftCallback target, Executor executor, Executor pool, LongSupplier clock) {
         this.target = target;
-        this.executor = new CallbackExecutor(executor, pool, clock);
+        this.executor = new TurnScheduler(executor, pool, clock);
         this.clock = clock;
-        this.log = new RateLimitedLogger(ExecutorCallback.class, clock);
+        this.log = new RateLimitedLogger(ExecutorHandoff.class, clock);
     }
 
     /** Returns the node's own callback, which only a dispatcher's handler or a {@link #call} may use. */
@@ -108,7 +108,7 @@ public final class ExecutorCallback implements RaftCallback {
         return call.result;
     }
 
-    private final class Call implements CallbackExecutor.Source {
+    private final class Call implements TurnScheduler.Source {
         private final MessageType type;
         private final Callable<CompletionStage<Void>> method;
         private final CompletableFuture<Void> result = new CompletableFuture<>();
@@ -119,7 +119,7 @@ public final class ExecutorCallback implements RaftCallback {
         }
 
         @Override
-        public void deliver(CallbackExecutor.Turn turn) {
+        public void deliver(TurnScheduler.Turn turn) {
             if (!calls.remove(this)) {
                 return;
             }

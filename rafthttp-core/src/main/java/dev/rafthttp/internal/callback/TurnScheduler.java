@@ -2,8 +2,8 @@ package dev.rafthttp.internal.callback;
 
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.Interrupts;
+import dev.rafthttp.internal.util.IoThread;
 import dev.rafthttp.internal.util.RateLimitedLogger;
-import dev.rafthttp.internal.util.SelectorThread;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe, and holds no lock.
  */
-final class CallbackExecutor {
+final class TurnScheduler {
     /**
      * After this many urgent messages have overtaken waiting entries, one message with entries is delivered. Otherwise
      * a peer or group that sends urgent messages faster than the node handles them would starve all others' entries.
@@ -70,17 +70,17 @@ final class CallbackExecutor {
     interface Source {
         /**
          * Delivers messages until none is ready or {@link Turn#onDelivered} returns false. A source that has more must
-         * {@linkplain CallbackExecutor#add add} itself again.
+         * {@linkplain TurnScheduler#add add} itself again.
          */
         void deliver(Turn turn);
     }
 
     /** @param pool submits turns, and must not reject tasks. One of its threads may block in the node's executor */
-    CallbackExecutor(Executor executor, Executor pool, LongSupplier clock) {
+    TurnScheduler(Executor executor, Executor pool, LongSupplier clock) {
         this.executor = executor;
         this.pool = pool;
         this.clock = clock;
-        this.log = new RateLimitedLogger(CallbackExecutor.class, clock);
+        this.log = new RateLimitedLogger(TurnScheduler.class, clock);
     }
 
     /** Runs a report before all messages. It must not throw. */
@@ -104,8 +104,8 @@ final class CallbackExecutor {
             return;
         }
         Runnable submit = () -> submit(submitted, 1);
-        if (SelectorThread.isCurrent()) {
-            SelectorThread.defer(submit);
+        if (IoThread.isCurrent()) {
+            IoThread.defer(submit);
         } else {
             pool.execute(submit);
         }
@@ -234,7 +234,7 @@ final class CallbackExecutor {
         closed = true;
     }
 
-    /** Implements {@link ExecutorCallback#flush}. */
+    /** Implements {@link ExecutorHandoff#flush}. */
     void flush(long millis) {
         if (reports.isEmpty()) {
             return;

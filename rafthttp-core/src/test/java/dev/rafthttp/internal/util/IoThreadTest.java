@@ -8,35 +8,35 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class SelectorThreadTest {
+class IoThreadTest {
     private final List<String> order = new ArrayList<>();
 
     @Test
     void shouldRunDeferredTasksWhenOutermostTurnEnds() {
-        SelectorThread.runTurn(() -> {
-            SelectorThread.runTurn(() -> SelectorThread.defer(() -> order.add("write")));
+        IoThread.runTurn(() -> {
+            IoThread.runTurn(() -> IoThread.defer(() -> order.add("write")));
             order.add("read");
         });
 
         assertThat(order).containsExactly("read", "write");
-        assertThat(SelectorThread.isCurrent()).isFalse();
+        assertThat(IoThread.isCurrent()).isFalse();
     }
 
     @Test
     void shouldRunDeferredTasksWhenTurnThrows() {
         Runnable reads = () -> {
-            SelectorThread.defer(() -> order.add("write"));
+            IoThread.defer(() -> order.add("write"));
             throw new IllegalStateException("read failed");
         };
 
-        assertThatThrownBy(() -> SelectorThread.runTurn(reads)).hasMessage("read failed");
+        assertThatThrownBy(() -> IoThread.runTurn(reads)).hasMessage("read failed");
 
         assertThat(order).containsExactly("write");
-        assertThat(SelectorThread.isCurrent()).isFalse();
+        assertThat(IoThread.isCurrent()).isFalse();
     }
 
     @Test
     void shouldRejectDeferredTaskOutsideTurn() {
-        assertThatIllegalStateException().isThrownBy(() -> SelectorThread.defer(() -> {}));
+        assertThatIllegalStateException().isThrownBy(() -> IoThread.defer(() -> {}));
     }
 }

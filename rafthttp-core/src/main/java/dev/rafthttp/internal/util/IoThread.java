@@ -5,16 +5,17 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets code on a selector thread defer its writes until the end of a connection's turn. Messages to the same
- * destination can then be combined into one write, without waking up another thread.
+ * Lets code on an I/O thread defer its writes until the end of a connection's turn. Messages to the same destination can
+ * then be combined into one write, without waking up another thread. The I/O threads are Jetty's selectors, and the
+ * threads of the sidecar's client while they pass on what they have read.
  */
-public final class SelectorThread {
+public final class IoThread {
     private static final ThreadLocal<@Nullable Queue<Runnable>> AFTER_READS = new ThreadLocal<>();
 
-    private SelectorThread() {}
+    private IoThread() {}
 
     /**
-     * Runs a turn of non-blocking reads. The current thread counts as a selector thread during this call. The
+     * Runs a turn, which must not block. The current thread counts as an I/O thread during this call. The
      * outermost call runs the deferred tasks before returning.
      */
     public static void runTurn(Runnable reads) {
@@ -43,16 +44,16 @@ public final class SelectorThread {
         }
     }
 
-    /** Returns whether the current thread is a selector thread. */
+    /** Returns whether the current thread is an I/O thread. */
     public static boolean isCurrent() {
         return AFTER_READS.get() != null;
     }
 
-    /** Runs a task on the current thread after the reads of this turn. Must be called on a selector thread. */
+    /** Runs a task on the current thread after the reads of this turn. Must be called on an I/O thread. */
     public static void defer(Runnable task) {
         Queue<Runnable> afterReads = AFTER_READS.get();
         if (afterReads == null) {
-            throw new IllegalStateException(Thread.currentThread().getName() + " is not a selector thread");
+            throw new IllegalStateException(Thread.currentThread().getName() + " is not an I/O thread");
         }
         afterReads.add(task);
     }
