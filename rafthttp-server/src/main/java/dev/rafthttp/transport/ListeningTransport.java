@@ -85,9 +85,10 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
             server.bind();
             manager.listeningOn(server.boundUrls());
             Interrupts.deferDuring(() -> uploads.ifPresent(Uploads::start));
-            manager.start();
-            Interrupts.deferDuring(server::start);
-            runtime.checkExecutor();
+            runtime.runStartup(() -> {
+                manager.start();
+                Interrupts.deferDuring(server::start);
+            });
             callbacks.ifPresent(this::startChecks);
         } catch (Throwable e) {
             close();

@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
@@ -225,6 +226,21 @@ class InjectionIT {
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
         return context;
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void shouldFailToStartWhenSmallExecutorRejectsTasks(int threads) {
+        ExecutorService small = new ThreadPoolExecutor(0, threads, 1, TimeUnit.MINUTES, new SynchronousQueue<>());
+        try (JettyRaftTransport transport = JettyRaftTransport.builder(ONE, CLUSTER)
+                .executor(small)
+                .closeTimeout(Duration.ofSeconds(1))
+                .listen("127.0.0.1", 0)
+                .build(sender)) {
+            assertThatThrownBy(transport::start).hasStackTraceContaining("RejectedExecutionException");
+        } finally {
+            small.shutdownNow();
+        }
     }
 
     @Test

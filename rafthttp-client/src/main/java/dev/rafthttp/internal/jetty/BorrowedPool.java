@@ -2,13 +2,50 @@ package dev.rafthttp.internal.jetty;
 
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.util.thread.ThreadPool;
+import org.jspecify.annotations.Nullable;
 
-/** Adapts a user-supplied executor to Jetty's {@link ThreadPool}, without lifecycle management or thread statistics. */
-record BorrowedPool(Executor executor) implements ThreadPool {
+/**
+ * Adapts a user-supplied executor to Jetty's {@link ThreadPool}, without lifecycle management or thread statistics. It
+ * {@linkplain FallbackExecutor rejects no task}, except while the transport starts. Thread-safe.
+ */
+final class BorrowedPool implements ThreadPool {
+    private final Executor executor;
+    private final Executor fallback;
+    private final OwnThreads own;
+
+    private volatile @Nullable Thread starter;
+
+    BorrowedPool(Executor executor, String name, OwnThreads own) {
+        this.executor = executor;
+        this.own = own;
+        fallback = new FallbackExecutor(executor, task -> {
+            Thread spare = new Thread(task, name + "-late");
+            spare.setDaemon(true);
+            return spare;
+        });
+    }
+
+    /**
+     * Runs steps that fail if the executor rejects a task of theirs. Selectors and acceptors never return, so they must
+     * not get the spare thread.
+     */
+    void withoutFallback(Runnable steps) {
+        starter = Thread.currentThread();
+        try {
+            steps.run();
+        } finally {
+            starter = null;
+        }
+    }
 
     @Override
     public void execute(Runnable task) {
-        executor.execute(task);
+        (Thread.currentThread().equals(starter) ? executor : fallback).execute(own.mark(task));
+    }
+
+    /** Like {@link #execute}, but also uses the fallback while the transport starts. */
+    void executeOrFallBack(Runnable task) {
+        fallback.execute(own.mark(task));
     }
 
     @Override

@@ -25,6 +25,7 @@ import java.net.URI;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -98,11 +99,12 @@ public final class TransportRuntime implements AutoCloseable {
         this.config = config;
         String name = name();
         threads = config.executor()
-                .<ThreadPool>map(supplied -> new BorrowedPool(task -> supplied.execute(ownThreads.mark(task))))
+                .<ThreadPool>map(supplied -> new BorrowedPool(supplied, name, ownThreads))
                 .orElseGet(() -> threads(name));
         scheduler =
                 config.scheduler().map(SystemScheduler::new).orElseGet(() -> new SystemScheduler(name + "-scheduler"));
-        executor = new TransportThreads(threads, name + "-late", ownThreads);
+        executor =
+                new TransportThreads(threads instanceof BorrowedPool borrowed ? borrowed::executeOrFallBack : threads);
         tls = config.tls().map(files -> reloader(files, usage(files, hooks)));
         callbacks = chain == null ? Optional.empty() : Optional.of(chain.apply(executor));
         environment = new PeerEnvironment(
@@ -120,14 +122,12 @@ public final class TransportRuntime implements AutoCloseable {
     }
 
     private QueuedThreadPool threads(String name) {
-        QueuedThreadPool threads = new QueuedThreadPool() {
+        QueuedThreadPool threads = new FallbackPool(name) {
             @Override
             public Thread newThread(Runnable worker) {
                 return super.newThread(ownThreads.mark(worker));
             }
         };
-        threads.setName(name);
-        threads.setDaemon(true);
 
         threads.setIdleTimeout(IDLE_THREAD_MILLIS);
         threads.setMaxEvictCount(threads.getMaxThreads());
@@ -225,13 +225,25 @@ public final class TransportRuntime implements AutoCloseable {
     }
 
     /**
-     * Checks that a user-supplied executor has a free thread. Must be called after the selectors have started.
+     * Runs the steps that start the client and the server, whose selectors and acceptors each keep a thread.
      *
-     * @throws IllegalStateException if no thread is available
+     * @throws IllegalStateException if a user-supplied executor has no thread left afterward
      */
-    public void checkExecutor() {
-        if (config.executor().isPresent()
-                && !executor.hasFreeThread(config.timers().streamTimeout())) {
+    public void runStartup(Runnable steps) {
+        if (threads instanceof BorrowedPool borrowed) {
+            borrowed.withoutFallback(() -> {
+                steps.run();
+                checkFreeThread();
+            });
+        } else {
+            steps.run();
+        }
+    }
+
+    private void checkFreeThread() {
+        CountDownLatch ran = new CountDownLatch(1);
+        threads.execute(ran::countDown);
+        if (!Interrupts.awaitUninterruptibly(config.timers().streamTimeout().toMillis(), ran::await)) {
             throw new IllegalStateException(
                     "the executor for member " + config.memberId() + " did not run a task within "
                             + config.timers().streamTimeout().toMillis()

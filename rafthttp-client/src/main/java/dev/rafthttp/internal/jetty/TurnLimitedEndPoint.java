@@ -6,7 +6,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SocketChannelEndPoint;
@@ -104,11 +103,7 @@ public class TurnLimitedEndPoint extends SocketChannelEndPoint implements Execut
         if (mayUseSelectorThread() && Invocable.getInvocationType(task) == InvocationType.NON_BLOCKING) {
             return Invocable.from(InvocationType.NON_BLOCKING, () -> IoThread.runTurn(task));
         }
-        try {
-            execute(task);
-        } catch (RejectedExecutionException e) {
-            close(e);
-        }
+        execute(task);
         return null;
     }
 

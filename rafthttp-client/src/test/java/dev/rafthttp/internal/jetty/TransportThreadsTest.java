@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class TransportThreadsTest {
     private final ExecutorService pool = Executors.newSingleThreadExecutor();
-    private final TransportThreads threads = new TransportThreads(pool, "late", new OwnThreads());
+    private final TransportThreads threads = new TransportThreads(new BorrowedPool(pool, "test", new OwnThreads()));
     private final AtomicInteger remaining = new AtomicInteger(10_000);
 
     @AfterEach

@@ -25,11 +25,11 @@ public final class LimitedExecutor implements Executor {
     /**
      * Creates an executor whose queue is unbounded.
      *
-     * @param executor may stop at any time; the remaining tasks then run on a {@linkplain FallbackExecutor fallback}
+     * @param executor must not reject tasks
      * @param maxThreads the concurrency limit, at least 1
      */
     public LimitedExecutor(Executor executor, int maxThreads) {
-        this.executor = FallbackExecutor.of(executor);
+        this.executor = executor;
         this.maxThreads = maxThreads;
     }
 

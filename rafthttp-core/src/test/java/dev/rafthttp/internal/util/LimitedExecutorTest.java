@@ -7,9 +7,6 @@ import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.ManualExecutor;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 
 class LimitedExecutorTest {
@@ -41,19 +38,6 @@ class LimitedExecutorTest {
 
             assertThat(ran).containsExactly(1);
             assertThat(log.all()).hasSize(1);
-        }
-    }
-
-    @Test
-    void shouldRunEveryTaskWhenPoolHasStopped() {
-        Executor limited = new LimitedExecutor(
-                task -> {
-                    throw new RejectedExecutionException("stopped");
-                },
-                1);
-
-        for (int i = 0; i < 3; i++) {
-            CompletableFuture.runAsync(() -> {}, limited).join();
         }
     }
 }

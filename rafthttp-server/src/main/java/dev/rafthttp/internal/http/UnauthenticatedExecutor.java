@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.http;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.rafthttp.internal.util.FallbackExecutor;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -110,9 +109,9 @@ public final class UnauthenticatedExecutor {
         }
     }
 
-    /** @param pool may stop while tasks are queued, which then run on a {@linkplain FallbackExecutor fallback} */
+    /** @param pool must not reject tasks, even once it stops */
     public UnauthenticatedExecutor(Executor pool) {
-        this.pool = FallbackExecutor.of(pool);
+        this.pool = pool;
         this.lifecycle = new LimitedExecutor(pool, 1);
     }
 

@@ -3,6 +3,7 @@ package dev.rafthttp.internal.http;
 import static dev.rafthttp.internal.http.FairConnectorTest.ANY_PORT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.testkit.RawConnection;
 import java.net.URI;
 import org.eclipse.jetty.server.HttpConnectionFactory;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** Races new connections against a connector that is stopping. */
 class FairConnectorIT {
-    private final QueuedThreadPool pool = new QueuedThreadPool();
+    private final QueuedThreadPool pool = new FallbackPool("server");
     private final Server server = new Server(pool);
     private final UnauthenticatedExecutor unauthenticated = new UnauthenticatedExecutor(pool);
 

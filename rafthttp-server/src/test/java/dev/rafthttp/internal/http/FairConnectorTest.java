@@ -3,6 +3,7 @@ package dev.rafthttp.internal.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.Test;
 class FairConnectorTest {
     static final InetSocketAddress ANY_PORT = new InetSocketAddress("127.0.0.1", 0);
 
-    private final QueuedThreadPool pool = new QueuedThreadPool();
+    private final QueuedThreadPool pool = new FallbackPool("server");
     private final Server server = new Server(pool);
     private final UnauthenticatedExecutor unauthenticated = new UnauthenticatedExecutor(pool);
     private final List<RawConnection> clients = new ArrayList<>();

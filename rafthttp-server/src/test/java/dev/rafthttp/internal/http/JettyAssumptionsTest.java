@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.internal.jetty.FallbackPool;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -63,7 +64,7 @@ class JettyAssumptionsTest {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
     private static final String GET = "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n";
 
-    private final QueuedThreadPool pool = new QueuedThreadPool();
+    private final QueuedThreadPool pool = new FallbackPool("server");
     private final Server server = new Server(pool);
     private final List<AutoCloseable> resources = new ArrayList<>();
 

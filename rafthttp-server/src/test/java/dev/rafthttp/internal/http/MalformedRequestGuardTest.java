@@ -3,6 +3,7 @@ package dev.rafthttp.internal.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -18,7 +19,6 @@ import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.util.thread.ExecutionStrategy;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -35,9 +35,13 @@ class MalformedRequestGuardTest {
     private FairConnector connector;
 
     /** Pauses the submitting thread to simulate preemption. */
-    private static final class PausingPool extends QueuedThreadPool {
+    private static final class PausingPool extends FallbackPool {
         final AtomicBoolean pausesNext = new AtomicBoolean();
         final CompletableFuture<Void> resumed = new CompletableFuture<>();
+
+        PausingPool() {
+            super("responders");
+        }
 
         @Override
         public boolean tryExecute(Runnable task) {

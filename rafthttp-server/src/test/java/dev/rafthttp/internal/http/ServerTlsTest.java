@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.internal.server.connector.PeerConnectors;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsReloader;
@@ -48,7 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ServerTlsTest {
     private static final String REQUEST = "GET / HTTP/1.1\r\nHost: any\r\n\r\n";
 
-    private final Server jetty = new Server();
+    private final Server jetty = new Server(new FallbackPool("server"));
 
     /** A fake clock that advances by {@code stepNanos} on every read. */
     private final AtomicLong now = new AtomicLong();

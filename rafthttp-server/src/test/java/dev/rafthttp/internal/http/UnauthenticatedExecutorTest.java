@@ -9,13 +9,12 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.internal.http.UnauthenticatedExecutor.Client;
+import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.testkit.ManualExecutor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.Stream;
 import org.eclipse.jetty.util.component.LifeCycle;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
@@ -56,7 +55,7 @@ class UnauthenticatedExecutorTest {
     /** Two tasks are running, one waits in the pool's queue, and the rest wait for their turn. */
     @Test
     void shouldRunQueuedTasksWithoutErrorWhenPoolStops() throws Exception {
-        QueuedThreadPool stopping = new QueuedThreadPool(THREADS);
+        QueuedThreadPool stopping = new FallbackPool("stopping", THREADS, THREADS, 60_000);
         stopping.setReservedThreads(0);
         stopping.start();
         UnauthenticatedExecutor turns = new UnauthenticatedExecutor(stopping);
@@ -80,20 +79,11 @@ class UnauthenticatedExecutorTest {
 
         CompletableFuture<Void> stopped =
                 CompletableFuture.runAsync(() -> LifeCycle.stop(stopping), task -> new Thread(task).start());
-        await().until(() -> isRejecting(stopping));
+        await().until(() -> stopping.getThreads() == 0);
         proceed.complete(null);
 
         stopped.join();
         await().until(() -> released.getCount() == 0);
-    }
-
-    private static boolean isRejecting(Executor pool) {
-        try {
-            pool.execute(() -> {});
-            return false;
-        } catch (RejectedExecutionException expected) {
-            return true;
-        }
     }
 
     @Test

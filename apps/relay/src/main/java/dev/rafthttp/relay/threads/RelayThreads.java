@@ -4,6 +4,7 @@ import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ForwardProxy;
 import dev.rafthttp.internal.client.connector.PeerAddresses;
 import dev.rafthttp.internal.http.UnauthenticatedExecutor;
+import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.SystemScheduler;
@@ -13,7 +14,6 @@ import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 import org.eclipse.jetty.util.thread.Scheduler;
 import org.eclipse.jetty.util.thread.ThreadPool;
@@ -42,15 +42,9 @@ public final class RelayThreads implements AutoCloseable {
     /** An HTTP client's selector and two workers. Unauthenticated clients decide how many requests it forwards. */
     private static final int CLIENT_THREADS = 3;
 
-    private final QueuedThreadPool pool = new QueuedThreadPool(MAX_THREADS, 1, IDLE_MILLIS);
+    private final FallbackPool pool = new FallbackPool("relay", MAX_THREADS, 1, IDLE_MILLIS);
     private final UnauthenticatedExecutor unauthenticated = new UnauthenticatedExecutor(pool);
     private final SystemScheduler timer = new SystemScheduler("relay-scheduler");
-
-    public RelayThreads() {
-        pool.setName("relay");
-        pool.setDaemon(true);
-        pool.setMaxEvictCount(MAX_THREADS);
-    }
 
     /** Returns the shared pool. Callers must not start or stop it. */
     public ThreadPool pool() {

@@ -302,11 +302,7 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
                 if (IoThread.isCurrent()) {
                     IoThread.defer(wakeUp);
                 } else {
-                    try {
-                        getExecutor().execute(wakeUp);
-                    } catch (RejectedExecutionException e) {
-                        abort(e);
-                    }
+                    getExecutor().execute(wakeUp);
                 }
             }
         }

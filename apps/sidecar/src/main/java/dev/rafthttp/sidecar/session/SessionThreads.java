@@ -1,6 +1,5 @@
 package dev.rafthttp.sidecar.session;
 
-import dev.rafthttp.internal.util.FallbackExecutor;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.util.thread.Scheduler;
@@ -17,6 +16,6 @@ public record SessionThreads(Executor pool, Executor disk, Scheduler scheduler) 
     private static final int DISK_THREADS = 8;
 
     public SessionThreads(Executor pool, Scheduler scheduler) {
-        this(FallbackExecutor.of(pool), new LimitedExecutor(pool, DISK_THREADS), scheduler);
+        this(pool, new LimitedExecutor(pool, DISK_THREADS), scheduler);
     }
 }

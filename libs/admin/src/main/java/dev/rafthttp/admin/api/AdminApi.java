@@ -16,6 +16,7 @@ import dev.rafthttp.admin.http.SnapshotRateApi;
 import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.tap.Tap;
+import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.prometheus.metrics.model.registry.Collector;
 import java.time.Duration;
@@ -30,7 +31,6 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Invocable.InvocationType;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
 /** The HTTP API of a sidecar or relay. Must be started once and closed by the same thread. */
 public final class AdminApi implements AutoCloseable {
@@ -83,7 +83,7 @@ public final class AdminApi implements AutoCloseable {
             Subject subject,
             ServerVersion version,
             Handler endpoints,
-            QueuedThreadPool threads) {
+            FallbackPool threads) {
         this.instruments = instruments;
         this.subject = subject;
         events = new EventsApi(instruments.events());

@@ -9,6 +9,7 @@ import dev.rafthttp.internal.http.ConnectionLimiter.Limits;
 import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.http.ServerTls;
 import dev.rafthttp.internal.http.UnauthenticatedExecutor;
+import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.tls.TlsReloader;
@@ -36,7 +37,6 @@ import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.handler.GracefulHandler;
 import org.eclipse.jetty.util.HostPort;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -101,7 +101,7 @@ public final class ApiServer implements AutoCloseable {
      * @param connections the maximum number of authenticated connections; half as many unauthenticated connections are
      *     allowed
      */
-    public ApiServer(ApiSettings settings, Handler api, int connections, QueuedThreadPool threads) {
+    public ApiServer(ApiSettings settings, Handler api, int connections, FallbackPool threads) {
         this(
                 settings,
                 api,
@@ -144,7 +144,7 @@ public final class ApiServer implements AutoCloseable {
             UnaryOperator<Handler> guards,
             Duration closeTimeout,
             int connections,
-            QueuedThreadPool threads) {
+            FallbackPool threads) {
         this.listen = settings.listen();
         this.closeTimeout = closeTimeout;
         jetty = new Server(threads, null, SharedBufferPool.INSTANCE);

@@ -1,7 +1,6 @@
 package dev.rafthttp.admin.http;
 
 import dev.rafthttp.internal.http.ConnectionWatch;
-import dev.rafthttp.internal.util.FallbackExecutor;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -71,7 +70,7 @@ public final class PagedResponse extends IteratingCallback {
         this.pages = pages;
         this.connection = request.getConnectionMetaData().getConnection().getEndPoint();
         this.watch = new ConnectionWatch(connection, this::hungUp);
-        this.executor = FallbackExecutor.of(request.getComponents().getExecutor());
+        this.executor = request.getComponents().getExecutor();
         this.pageExecutor = pageExecutor;
         this.onComplete = onComplete;
         // The stream may be idle for hours, so ignore idle timeouts.

@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.http;
 
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import dev.rafthttp.internal.jetty.FallbackPool;
 
 /**
  * Creates the thread pool of an {@link ApiServer}, which a sidecar shares with its transport. The server manages the
@@ -25,11 +25,8 @@ public final class ServiceThreads {
     private ServiceThreads() {}
 
     /** Creates a pool of daemon threads with the given name prefix. */
-    public static QueuedThreadPool named(String name) {
-        QueuedThreadPool pool = new QueuedThreadPool(MAX_THREADS, MIN_THREADS, IDLE_MILLIS);
-        pool.setName(name);
-        pool.setDaemon(true);
-        pool.setMaxEvictCount(MAX_THREADS);
+    public static FallbackPool named(String name) {
+        FallbackPool pool = new FallbackPool(name, MAX_THREADS, MIN_THREADS, IDLE_MILLIS);
         pool.setReservedThreads(0);
         return pool;
     }

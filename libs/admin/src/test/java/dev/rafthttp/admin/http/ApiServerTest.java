@@ -3,6 +3,7 @@ package dev.rafthttp.admin.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.admin.config.ApiSettings;
+import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;
@@ -20,7 +21,6 @@ import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -38,7 +38,7 @@ class ApiServerTest {
         ApiSettings settings = new ApiSettings(
                 URI.create("unix:" + socket), Optional.empty(), Optional.empty(), Integer.parseInt(mode, 8));
 
-        try (ApiServer server = new ApiServer(settings, new Handler.Sequence(), 8, new QueuedThreadPool())) {
+        try (ApiServer server = new ApiServer(settings, new Handler.Sequence(), 8, new FallbackPool("api"))) {
             server.start();
 
             assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(socket)))

@@ -21,7 +21,7 @@ import java.util.random.RandomGenerator;
  * @param node tracks the attached Raft node
  * @param reports delivers all other events to the Raft node
  * @param executor runs reports, backlogged proposals and the write scheduler. It must start a task even while others
- *     block, and must never reject one. During shutdown it may run tasks on the caller's thread
+ *     block, and must never reject one
  * @param writeScheduler runs the mailbox turns that are not run by the posting thread
  * @param random a thread-safe source of jitter
  */

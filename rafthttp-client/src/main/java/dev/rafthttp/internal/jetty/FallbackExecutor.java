@@ -1,38 +1,38 @@
-package dev.rafthttp.internal.util;
+package dev.rafthttp.internal.jetty;
 
+import dev.rafthttp.internal.util.FatalErrors;
 import java.io.Closeable;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Runs every task exactly once, even if the pool is not running. A stopping pool rejects new tasks and discards queued
- * ones, but such a task may still have to release a buffer, report a result or submit its successor. It then runs on a
- * fallback executor.
+ * ones, but such a task may still have to release a buffer, report a result or submit its successor. Those tasks run in
+ * order on one spare thread, which exits when idle.
+ *
+ * <p>The pools that Jetty sees apply this rule, so that their callers need not.
  *
  * <p>{@link #execute} never throws, and never runs a task on the calling thread. Thread-safe.
  */
-public class FallbackExecutor implements Executor {
+final class FallbackExecutor implements Executor {
     private static final Logger LOG = LoggerFactory.getLogger(FallbackExecutor.class);
 
+    private static final long KEEP_ALIVE_MILLIS = 100;
+
     private final Executor pool;
-    private final Executor fallback;
+    private final ThreadPoolExecutor spare;
 
-    protected FallbackExecutor(Executor pool, Executor fallback) {
+    FallbackExecutor(Executor pool, ThreadFactory spareThread) {
         this.pool = pool;
-        this.fallback = fallback;
-    }
-
-    /** Returns an executor that falls back to a new daemon thread for each task. The caller must limit their number. */
-    public static Executor of(Executor pool) {
-        return pool instanceof FallbackExecutor ? pool : new FallbackExecutor(pool, FallbackExecutor::startThread);
-    }
-
-    private static void startThread(Runnable task) {
-        Thread thread = new Thread(task, "rafthttp-late");
-        thread.setDaemon(true);
-        thread.start();
+        spare = new ThreadPoolExecutor(
+                1, 1, KEEP_ALIVE_MILLIS, TimeUnit.MILLISECONDS, new LinkedBlockingQueue<>(), spareThread);
+        spare.allowCoreThreadTimeOut(true);
     }
 
     @Override
@@ -49,7 +49,7 @@ public class FallbackExecutor implements Executor {
         }
     }
 
-    /** A task that moves to the fallback when it is closed. Jetty closes all queued tasks when its pool stops. */
+    /** A task that moves to the spare thread when it is closed. Jetty closes all queued tasks when its pool stops. */
     private final class PoolTask implements Runnable, Closeable {
         private final Runnable task;
 
@@ -64,15 +64,16 @@ public class FallbackExecutor implements Executor {
 
         @Override
         public void close() {
-            fallback.execute(this::runLogged);
+            spare.execute(this::runLogged);
         }
 
         private void runLogged() {
             try {
                 task.run();
             } catch (RejectedExecutionException stopped) {
-                // Jetty's tasks submit further work directly to the pool. Their connections close with their server.
-                LOG.debug("a task could not continue because the thread pool has stopped", stopped);
+                // Jetty's tasks also set timers, whose scheduler may have stopped. Their connections close with their
+                // server.
+                LOG.debug("a task could not continue because its scheduler has stopped", stopped);
             } catch (RuntimeException | Error e) {
                 LOG.error("task failed after the thread pool had stopped", e);
             }
