@@ -103,8 +103,10 @@ public interface RaftTransport extends AutoCloseable {
 
     /**
      * Disconnects, fails the snapshots in progress, and releases all threads, sockets and buffers, within a bounded
-     * time. Queued messages may be dropped. Idempotent. An interrupt does not shorten the wait, and the interrupt flag
-     * is preserved.
+     * time. Idempotent. An interrupt does not shorten the wait, and the interrupt flag is preserved.
+     *
+     * <p>Messages that are queued for an open stream are written first, for at most 100 ms, or a second behind a
+     * sidecar. The rest are dropped.
      *
      * <p>Callbacks and listeners may call this method. It does not wait for a call in progress on the {@code
      * callbackExecutor}, which may be shut down afterward. On a transport thread it may return before the shutdown is

@@ -369,7 +369,7 @@ public final class PeerManager implements PeerControl {
         return closing.compareAndSet(false, true);
     }
 
-    /** Ends the outbound streams gracefully, and waits briefly for the peers to confirm that. */
+    /** Writes the queued messages and ends the outbound streams, as far as that is possible in a short time. */
     public void finishStreams() {
         peers.finishStreams();
     }

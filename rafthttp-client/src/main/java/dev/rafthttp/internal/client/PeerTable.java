@@ -48,8 +48,8 @@ final class PeerTable implements PeerRegistry {
     private static final Logger LOG = LoggerFactory.getLogger(PeerTable.class);
 
     /**
-     * How long shutdown waits for the peers to confirm that the streams have ended. The timeout is short, because only
-     * the final write has to complete.
+     * How long shutdown waits for the queued messages to be written, and for the peers to confirm that the streams have
+     * ended. It is enough for the last messages on a healthy link, and a stalled peer delays shutdown only briefly.
      */
     private static final long FINISH_TIMEOUT_MILLIS = 100;
 

@@ -227,7 +227,7 @@ public final class RaftReports {
         private void lost(long group, DropReason reason) {
             boolean affectsAll =
                     group == Envelope.NO_GROUP || reason == DropReason.STREAM_LOST || reason == DropReason.UNREACHABLE;
-            if (!health.isClosed() && (affectsAll || !dropped(peer, group, reason))) {
+            if (reason != DropReason.CLOSED && !health.isClosed() && (affectsAll || !dropped(peer, group, reason))) {
                 scheduleUnreachable();
             }
         }

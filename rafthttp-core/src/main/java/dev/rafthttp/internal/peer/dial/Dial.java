@@ -52,8 +52,6 @@ final class Dial implements DialedStream.Listener {
     /** See {@link #turn()}. */
     final CompletableFuture<Void> turn = new CompletableFuture<>();
 
-    final CompletableFuture<Void> ended = new CompletableFuture<>();
-
     State state = State.DIALING;
     long startNanos;
     long openedNanos;
@@ -211,7 +209,6 @@ final class Dial implements DialedStream.Listener {
         State last = state;
         state = State.ENDED;
         timers.values().forEach(Cancellable::cancel);
-        ended.complete(null);
         dialer.onEnded(this, last, failure);
     }
 

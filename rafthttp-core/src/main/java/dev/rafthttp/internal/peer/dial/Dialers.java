@@ -95,7 +95,10 @@ public final class Dialers {
         });
     }
 
-    /** Stops dialing and closes the outbound streams gracefully, so that the peer can tell a shutdown from a crash. */
+    /**
+     * Stops dialing, writes what is queued for the outbound streams, and closes them gracefully, so that the peer can
+     * tell a shutdown from a crash.
+     */
     public CompletableFuture<Void> finish() {
         CompletableFuture<Void> finished = new CompletableFuture<>();
         mailbox.execute(() -> lanes.get(0).finish().runAfterBoth(lanes.get(1).finish(), () -> finished.complete(null)));

@@ -25,7 +25,6 @@ import dev.rafthttp.spi.PeerEvent;
 import java.net.URI;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -477,19 +476,14 @@ final class StreamDialer {
         }
     }
 
-    /**
-     * Stops redialing and closes the lane's outbound stream gracefully. The stage completes when the peer confirms the
-     * close.
-     */
+    /** Stops redialing, and {@linkplain dev.rafthttp.internal.peer.send.StreamWriter#drain drains} the outbound lane. */
     CompletionStage<Void> finish() {
         peer.mailbox().assertCurrent();
         mode = Mode.CLOSED;
         if (current != null) {
             current.abortSuccessor(new PeerUnreachableException("the transport is closing"));
         }
-        Dial pushing = peer.dialect() == Dialect.PUSH && peer.writer(type).isAttached() ? current : null;
-        peer.writer(type).finish();
-        return pushing == null ? CompletableFuture.completedStage(null) : pushing.ended;
+        return peer.writer(type).drain();
     }
 
     void close(Throwable cause) {

@@ -32,6 +32,7 @@ import dev.rafthttp.spi.PeerEvent;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
@@ -172,6 +173,9 @@ public final class StreamWriter {
     /** The reason why the lane was closed, or null while it is open. */
     private @Nullable Throwable closeCause;
 
+    /** Not null once the lane {@linkplain #drain drains}. Completes when its stream has ended. */
+    private @Nullable CompletableFuture<Void> drained;
+
     private long endedNanos;
     private int consecutiveWrites;
 
@@ -211,7 +215,7 @@ public final class StreamWriter {
                 transition.to,
                 transition,
                 queue.messages());
-        queue.reject(transition.to.rejection);
+        queue.reject(drained == null ? transition.to.rejection : DropReason.CLOSED);
         state = transition.to;
         Runnable resumeSources = () -> {};
         if (transition.queued == Queued.DISCARD) {
@@ -277,6 +281,26 @@ public final class StreamWriter {
         });
     }
 
+    /**
+     * Stops accepting messages, writes those in the queue, and then finishes the stream. Does nothing without a stream.
+     * Call once, before {@link #close}.
+     *
+     * @return completes when the stream has ended
+     */
+    public CompletionStage<Void> drain() {
+        CompletableFuture<Void> result = new CompletableFuture<>();
+        mailbox.execute(() -> {
+            if (current == null) {
+                result.complete(null);
+            } else {
+                drained = result;
+                queue.reject(DropReason.CLOSED);
+                flusher.signal();
+            }
+        });
+        return result;
+    }
+
     /** Closes the attached stream, if any. */
     public void detach(Throwable cause) {
         mailbox.execute(() -> onStreamEnded(cause));
@@ -315,6 +339,9 @@ public final class StreamWriter {
             standby.endStandby(cause);
         }
         stream.end(cause, () -> apply(transition));
+        if (drained != null) {
+            drained.complete(null);
+        }
     }
 
     /** Detaches the lane if it is waiting for a stream. Then emits the event, if there is one. */
@@ -525,6 +552,9 @@ public final class StreamWriter {
     }
 
     private boolean writeNext(OutboundStream stream) {
+        if (drained != null && queue.messages() == 0) {
+            stream.finishNow();
+        }
         if (!stream.hasPiece() && stream.isFinishing()) {
             endBody(stream);
             return false;
@@ -563,8 +593,8 @@ public final class StreamWriter {
             inFlight = stream.inFlight();
         }
         pending.emit();
-        if (!stream.hasPiece() && queue.messages() > 0) {
-            // All dequeued messages were dropped, so continue with the next ones.
+        if (!stream.hasPiece() && (queue.messages() > 0 || drained != null)) {
+            // All dequeued messages were dropped, so continue with the next ones, or finish the stream.
             flusher.signal();
         }
         return stream.hasPiece();

@@ -18,7 +18,10 @@ import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the writer's state transitions as streams are attached, replaced and closed. */
 class StreamWriterPhaseTest {
@@ -443,5 +446,38 @@ class StreamWriterPhaseTest {
 
         assertThat(pulled.writer.isUsable()).isFalse();
         assertThat(pulled.drops).containsExactly(new Drop(heartbeat(1), DropReason.STREAM_LOST));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldWriteQueuedMessagesButNoLaterOnesWhenDraining(boolean acknowledged) {
+        OutboundStream stream = harness.attach(sink.completeManually(), acknowledged);
+        harness.send(heartbeat(1));
+        harness.send(heartbeat(2));
+
+        CompletionStage<Void> drained = harness.writer.drain();
+        harness.send(heartbeat(3));
+        harness.succeed(sink);
+        assertThat(drained).isNotDone();
+        harness.succeed(sink);
+
+        assertWritten(sink, heartbeat(1), heartbeat(2));
+        assertThat(sink.ends()).isOne();
+        assertThat(harness.drops).containsExactly(new Drop(heartbeat(3), DropReason.CLOSED));
+        stream.responseEnded(RESET);
+        assertThat(drained).isCompleted();
+    }
+
+    @Test
+    void shouldCountUnwrittenMessagesWhenClosedWhileDraining() {
+        harness.attach(sink.completeManually());
+        harness.send(heartbeat(1));
+        harness.send(heartbeat(2));
+        harness.writer.drain();
+
+        harness.writer.close(REMOVED);
+
+        assertThat(harness.account().inDoubt()).isOne();
+        assertThat(harness.drops).containsExactly(new Drop(heartbeat(2), DropReason.CLOSED));
     }
 }

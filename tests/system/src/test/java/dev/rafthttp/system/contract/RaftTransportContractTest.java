@@ -367,6 +367,32 @@ class RaftTransportContractTest {
         assertThatIllegalStateException().isThrownBy(follower.transport::start);
     }
 
+    /** A busy machine can use up the time that close allows, so a loss after a slow close only repeats the test. */
+    @Test
+    void shouldDeliverMessagesSentJustBeforeClose() {
+        startPair();
+        for (long first = 0; ; first += 20) {
+            List<Envelope> appends = LongStream.range(first, first + 20)
+                    .mapToObj(index -> Envelope.of(leader.message(TWO, MsgApp, index)
+                            .addEntries(Entry.newBuilder().setData(DATA.substring(0, 20_000)))
+                            .build()))
+                    .toList();
+
+            appends.forEach(leader.transport::send);
+            long start = System.nanoTime();
+            leader.transport.close();
+
+            if (System.nanoTime() - start < TimeUnit.MILLISECONDS.toNanos(100)
+                    || follower.calls("MsgApp").contains(Node.describe(appends.get(19)))) {
+                await().untilAsserted(() -> assertThat(follower.calls("MsgApp"))
+                        .containsSequence(appends.stream().map(Node::describe).toList()));
+                return;
+            }
+            leader = start(ONE, members(ONE, TWO));
+            awaitDelivery(leader, follower);
+        }
+    }
+
     @Test
     void shouldReportSnapshotBeforeCloseReturns() throws Exception {
         startPair();
