@@ -33,7 +33,8 @@ module dev.rafthttp.core {
             dev.rafthttp.server;
     exports dev.rafthttp.internal.health to
             dev.rafthttp.client,
-            dev.rafthttp.server;
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.memory to
             dev.rafthttp.client,
             dev.rafthttp.server,

@@ -129,10 +129,10 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     }
 
     /** Stops the calls on the node's executor, and the acknowledgement of messages that would only be dropped. */
-    private void stopReceiving(ExecutorHandoff callback) {
+    private void stopReceiving(ExecutorHandoff handoff) {
         // Suspend the uploads first, so that they resume after a restart. An upload fails if its node detaches.
         uploads.ifPresent(Uploads::close);
-        callback.close();
+        handoff.close();
         runtime.environment().node().replace(null);
     }
 

@@ -3,7 +3,7 @@ package dev.rafthttp.sidecarclient;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.health.RaftReports;
 import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.IoThread;
 import dev.rafthttp.internal.util.RateLimitedLogger;
@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Calls the application's reports and listener in order on one thread, so never from within {@code send} or under a
- * lock. If the node has an executor, the callback passes its reports on to that. Thread-safe.
+ * lock. If the node has an executor, its reports are passed on to that. Thread-safe.
  */
 final class Reports implements Executor {
     static final Logger LOG = LoggerFactory.getLogger(SidecarClient.class);
@@ -27,7 +27,7 @@ final class Reports implements Executor {
     private final RateLimitedLogger lossLog = new RateLimitedLogger(SidecarClient.class);
     private final RateLimitedLogger failureLog = new RateLimitedLogger(SidecarClient.class);
     private final MemberId local;
-    private final RaftCallback callback;
+    private final RaftReports reports;
     private final SidecarListener listener;
     private final Executor thread;
     private volatile @Nullable Thread current;
@@ -35,9 +35,9 @@ final class Reports implements Executor {
     /** Equal losses are merged while they wait, so that a flood of drops cannot fill the thread's queue. */
     private final Set<Loss> pending = ConcurrentHashMap.newKeySet();
 
-    Reports(MemberId local, RaftCallback callback, SidecarListener listener, Executor thread) {
+    Reports(MemberId local, RaftReports reports, SidecarListener listener, Executor thread) {
         this.local = local;
-        this.callback = callback;
+        this.reports = reports;
         this.listener = listener;
         this.thread = thread;
     }
@@ -51,13 +51,13 @@ final class Reports implements Executor {
         return Thread.currentThread().equals(current);
     }
 
-    void toRaft(Consumer<RaftCallback> report) {
+    void toRaft(Consumer<RaftReports> report) {
         execute(() -> callRaft(report));
     }
 
     /** Submits the executor's task from this thread, so that a report precedes whatever is executed here next. */
-    private void callRaft(Consumer<RaftCallback> report) {
-        IoThread.runTurn(() -> call(() -> report.accept(callback)));
+    private void callRaft(Consumer<RaftReports> report) {
+        IoThread.runTurn(() -> call(() -> report.accept(reports)));
     }
 
     private void call(Runnable report) {
@@ -106,7 +106,7 @@ final class Reports implements Executor {
         if (loss.groups().isEmpty()) {
             // As in the library, a member that is not a peer is never unreachable.
             if (!loss.reason().equals(DropReason.UNKNOWN_PEER.label())) {
-                callRaft(raft -> raft.reportUnreachable(peer));
+                callRaft(raft -> raft.unreachable(peer));
             }
             return;
         }
@@ -114,6 +114,11 @@ final class Reports implements Executor {
                 .filter(known -> known.label().equals(loss.reason()))
                 .findAny()
                 .orElse(DropReason.UNREACHABLE);
-        loss.groups().forEach(group -> callRaft(raft -> raft.reportDropped(peer, group, reason)));
+        loss.groups()
+                .forEach(group -> callRaft(raft -> {
+                    if (!raft.dropped(peer, group, reason)) {
+                        raft.unreachable(peer);
+                    }
+                }));
     }
 }

@@ -5,13 +5,11 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.callback.ExecutorHandoff;
+import dev.rafthttp.internal.callback.Handoff;
 import dev.rafthttp.internal.config.Capacities;
-import dev.rafthttp.internal.queue.DirectDispatcher;
 import dev.rafthttp.internal.queue.Dispatcher;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
-import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.IoThread;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Stages;
@@ -19,7 +17,6 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
@@ -37,14 +34,12 @@ final class SessionInbox implements Dispatcher.Handler {
      * The queues are larger than the library's, so that they hold all that Raft has in flight. A full one pauses the
      * whole session, and heartbeats then wait until the node has processed the entries in the sockets' buffers.
      */
-    private static final ExecutorHandoff.Limits LIMITS =
-            new ExecutorHandoff.Limits(Capacities.DEFAULT.queueMessages(), Integer.MAX_VALUE, 32 << 20);
+    private static final Handoff.Limits LIMITS =
+            new Handoff.Limits(Capacities.DEFAULT.queueMessages(), Integer.MAX_VALUE, 32 << 20);
 
     private final ClientSession.Context context;
     private final BooleanSupplier isLive;
-    private final @Nullable ExecutorHandoff onExecutor;
-
-    /** The node's callback, behind the executor if there is one. */
+    private final Handoff handoff;
     private final RaftCallback node;
 
     /** Entries are added with this object's lock held. */
@@ -58,8 +53,8 @@ final class SessionInbox implements Dispatcher.Handler {
     SessionInbox(ClientSession.Context context, BooleanSupplier isLive) {
         this.context = context;
         this.isLive = isLive;
-        onExecutor = context.callbacks().onExecutor().orElse(null);
-        node = onExecutor == null ? context.callbacks().first() : onExecutor.target();
+        handoff = context.callbacks().handoff();
+        node = context.callbacks().node();
     }
 
     /** Delivers or queues a message, and returns a stage that completes when the session may be read again. */
@@ -78,10 +73,7 @@ final class SessionInbox implements Dispatcher.Handler {
         if (isClosed) {
             return null;
         }
-        Dispatcher opened = onExecutor == null
-                ? new DirectDispatcher(
-                        context.memory(), LIMITS.backlogMessages(), System::nanoTime, context.threads(), this)
-                : onExecutor.newDispatcher(context.memory(), LIMITS, this);
+        Dispatcher opened = handoff.newDispatcher(context.memory(), LIMITS, this);
         context.memory().peerAdded();
         dispatchers.put(sender, opened);
         return opened;
@@ -102,11 +94,6 @@ final class SessionInbox implements Dispatcher.Handler {
             return accepted.exceptionallyCompose(failure -> failed(description, Failures.cause(failure)));
         } catch (Exception | Error e) {
             return failed(describe(envelope), e);
-        } finally {
-            // An interrupt on the node's executor belongs to the node.
-            if (onExecutor == null) {
-                Interrupts.clear();
-            }
         }
     }
 
@@ -131,13 +118,13 @@ final class SessionInbox implements Dispatcher.Handler {
 
     /** @param isInline whether the message was sent with its data, and not with {@code sendSnapshot} */
     CompletionStage<Void> deliverSnapshot(Envelope snapshot, boolean isInline) throws Exception {
-        Callable<CompletionStage<Void>> call = () -> {
+        RaftCallback ifLive = envelope -> {
             if (!isLive.getAsBoolean()) {
                 throw new IOException("the session with the sidecar ended");
             }
-            return requireStage(isInline ? node.process(snapshot) : node.processSnapshot(snapshot));
+            return requireStage(isInline ? node.process(envelope) : node.processSnapshot(envelope));
         };
-        return onExecutor == null ? call.call() : onExecutor.call(snapshot, call);
+        return handoff.wrap(ifLive).process(snapshot);
     }
 
     private static CompletionStage<Void> requireStage(CompletionStage<Void> result) {

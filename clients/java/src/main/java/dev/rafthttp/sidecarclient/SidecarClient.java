@@ -16,10 +16,12 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.internal.callback.CallbackChain;
 import dev.rafthttp.internal.callback.ExecutorHandoff;
+import dev.rafthttp.internal.health.RaftReports;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.Hello;
@@ -42,6 +44,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionHandler;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
@@ -49,6 +52,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -113,9 +117,19 @@ public final class SidecarClient implements RaftTransport {
         reportThread = new ThreadPoolExecutor(1, 1, 1, MILLISECONDS, new LinkedBlockingQueue<>(), factory);
         MemoryBudget memory = MemoryBudget.ofProcess().newView();
         CallbackChain callbacks = new CallbackChain(
-                callback, Optional.ofNullable(builder.callbackExecutor), threads, memory.ledger(), System::nanoTime);
-        Reports reports = new Reports(builder.member, callbacks.first(), builder.listener, reportThread);
-        peers = new MemberTable(builder.member, callbacks.first(), reports);
+                callback,
+                Optional.ofNullable(builder.callbackExecutor),
+                threads,
+                UnaryOperator.identity(),
+                memory.ledger(),
+                System::nanoTime);
+        ScheduledExecutorService timer = new ScheduledThreadPoolExecutor(1, factory);
+        RaftReports toRaft = RaftReports.on(
+                callbacks.handoff().reportExecutor().orElse(Runnable::run),
+                callbacks.node(),
+                new SystemScheduler(timer));
+        Reports reports = new Reports(builder.member, toRaft, builder.listener, reportThread);
+        peers = new MemberTable(builder.member, callbacks.node(), reports);
         identity = Hello.newBuilder()
                 .setMember(builder.member.value())
                 .setCluster(builder.cluster.value())
@@ -130,7 +144,7 @@ public final class SidecarClient implements RaftTransport {
                 reports,
                 new RateLimitedLogger(SidecarClient.class),
                 threads,
-                new ScheduledThreadPoolExecutor(1, factory),
+                timer,
                 builder.clock);
         snapshots = new Snapshots(context, builder.snapshotHandler, builder.snapshotReceiver);
     }
@@ -381,7 +395,7 @@ public final class SidecarClient implements RaftTransport {
             CompletableFuture.allOf(snapshots.allReported(), stopped.exceptionally(failure -> null))
                     .completeOnTimeout(null, REPORT_TIMEOUT.toNanos(), NANOSECONDS)
                     .join();
-            onExecutor.ifPresent(callback -> callback.flush(REPORT_TIMEOUT.toMillis()));
+            onExecutor.ifPresent(handoff -> handoff.flush(REPORT_TIMEOUT.toMillis()));
         }
     }
 
@@ -408,7 +422,7 @@ public final class SidecarClient implements RaftTransport {
             LOG.error("the sidecar at {} rejected member {}: {}", url(), context.member(), failure.getMessage());
         }
         if (failure instanceof RemovedMemberException removed) {
-            context.reports().toRaft(raft -> raft.reportRemoved(removed));
+            context.reports().toRaft(raft -> raft.removed(removed));
         }
         context.reports().execute(() -> ClientSession.complete(stopped, failure));
         context.timer().shutdownNow();

@@ -190,7 +190,7 @@ final class Snapshots {
             sendLog.warn("{}", failure.getMessage());
         }
         SnapshotStatus status = failure == null ? SnapshotStatus.FINISH : SnapshotStatus.FAILURE;
-        context.reports().toRaft(raft -> raft.reportSnapshot(snapshot, status));
+        context.reports().toRaft(raft -> raft.snapshot(snapshot, status));
         context.reports().execute(() -> ClientSession.complete(result, failure));
     }
 

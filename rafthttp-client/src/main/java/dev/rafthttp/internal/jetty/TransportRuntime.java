@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.TransportStatus.Removal;
 import dev.rafthttp.internal.callback.CallbackChain;
+import dev.rafthttp.internal.callback.Handoff;
 import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.memory.CgroupLimit;
@@ -29,6 +30,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 import org.eclipse.jetty.util.thread.Scheduler;
@@ -86,7 +88,12 @@ public final class TransportRuntime implements AutoCloseable {
             Optional<Executor> callbackExecutor,
             List<TransportListener> listeners) {
         Function<Executor, CallbackChain> chain = pool -> new CallbackChain(
-                callback, callbackExecutor, pool, config.memory().ledger(), System::nanoTime);
+                callback,
+                callbackExecutor,
+                pool,
+                UnaryOperator.identity(),
+                config.memory().ledger(),
+                System::nanoTime);
         return new TransportRuntime(config, callback, chain, listeners, RelayHooks.NONE);
     }
 
@@ -109,7 +116,10 @@ public final class TransportRuntime implements AutoCloseable {
         callbacks = chain == null ? Optional.empty() : Optional.of(chain.apply(executor));
         environment = new PeerEnvironment(
                 config,
-                callbacks.map(CallbackChain::first).orElse(callback),
+                callbacks.map(CallbackChain::node).orElse(callback),
+                callbacks
+                        .map(CallbackChain::handoff)
+                        .orElseGet(() -> new Handoff.Direct(executor, scheduler::nanoTime)),
                 scheduler,
                 executor,
                 new Random(),
@@ -294,7 +304,7 @@ public final class TransportRuntime implements AutoCloseable {
         CloseDeadline left = closing();
         Interrupts.runUninterruptibly("close-" + name(), () -> stopPool(left));
         executor.awaitPending(left.leftMillis());
-        callbacks.flatMap(CallbackChain::onExecutor).ifPresent(callback -> callback.flush(left.leftMillis()));
+        callbacks.flatMap(CallbackChain::onExecutor).ifPresent(handoff -> handoff.flush(left.leftMillis()));
         scheduler.close();
     }
 

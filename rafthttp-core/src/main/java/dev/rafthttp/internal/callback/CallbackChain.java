@@ -10,13 +10,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Assembles what lies between the library and an application's callback, and warns of the application's mistakes. Calls
- * pass an {@link ExecutorHandoff} if the application has an executor, and otherwise a {@link BlockingWatch}. A {@link
- * StageWatch} follows. Thread-safe.
+ * pass a {@link Handoff}, a {@link BlockingWatch} and a {@link StageWatch}. Thread-safe.
  */
 public final class CallbackChain {
     /** How often {@link #check} must be called. Counting checks instead of time ignores a pause of the process. */
@@ -32,31 +34,44 @@ public final class CallbackChain {
     private final BlockingWatch blocking;
     private final StageWatch stages;
     private final Optional<ExecutorHandoff> onExecutor;
-    private final RaftCallback first;
+    private final Handoff handoff;
+    private final RaftCallback node;
 
     // Owned by the timer.
     private long checkedProgress;
     private int stalledChecks;
     private Instant lastProgress = Instant.now();
 
-    /** @param pool the transport's executor */
+    /**
+     * @param pool the transport's executor
+     * @param supervisor wraps each task for the application's executor
+     */
     public CallbackChain(
             RaftCallback callback,
             Optional<Executor> executor,
             Executor pool,
+            UnaryOperator<Runnable> supervisor,
             ChargeLedger ledger,
             LongSupplier clock) {
         log = new RateLimitedLogger(CallbackChain.class, clock);
         blocking = new BlockingWatch(clock);
         stages = new StageWatch(LedgerCallback.wrap(callback, ledger), clock);
-        onExecutor = executor.map(present ->
-                new ExecutorHandoff(blocking.ofIsIdRemoved(stages), blocking.ofExecute(present), pool, clock));
-        first = onExecutor.isPresent() ? onExecutor.get() : blocking.ofAllMethods(stages);
+        onExecutor = executor.map(present -> {
+            Executor watched = blocking.ofExecute(task -> present.execute(supervisor.apply(task)));
+            BooleanSupplier isShutDown = () -> present instanceof ExecutorService service && service.isShutdown();
+            return new ExecutorHandoff(new TurnScheduler(watched, isShutDown, pool, clock), clock);
+        });
+        handoff = onExecutor.isPresent() ? onExecutor.get() : new Handoff.Direct(pool, clock);
+        node = executor.isPresent() ? blocking.ofIsIdRemoved(stages) : blocking.ofAllMethods(stages);
     }
 
-    /** Returns the callback for the transport. */
-    public RaftCallback first() {
-        return first;
+    /** Returns the application's callback. Only {@code isIdRemoved} may be called without the {@link #handoff}. */
+    public RaftCallback node() {
+        return node;
+    }
+
+    public Handoff handoff() {
+        return handoff;
     }
 
     /**
@@ -72,9 +87,9 @@ public final class CallbackChain {
         return peer -> Optional.ofNullable(stalledStages.get(peer)).or(() -> stalledExecutor);
     }
 
-    private Optional<Instant> checkExecutor(ExecutorHandoff callback) {
-        long progress = callback.progress();
-        stalledChecks = callback.isBusy() && progress == checkedProgress ? stalledChecks + 1 : 0;
+    private Optional<Instant> checkExecutor(ExecutorHandoff executor) {
+        long progress = executor.progress();
+        stalledChecks = executor.isBusy() && progress == checkedProgress ? stalledChecks + 1 : 0;
         checkedProgress = progress;
         if (stalledChecks == 0) {
             lastProgress = Instant.now();
@@ -89,7 +104,7 @@ public final class CallbackChain {
         return stalledChecks >= STALL_CHECKS ? Optional.of(lastProgress) : Optional.empty();
     }
 
-    /** Returns the callback that runs on the application's executor, if it has one. */
+    /** Returns the handoff to the application's executor, if it has one. */
     public Optional<ExecutorHandoff> onExecutor() {
         return onExecutor;
     }

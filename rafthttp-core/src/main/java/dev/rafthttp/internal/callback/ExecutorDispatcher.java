@@ -23,15 +23,11 @@ final class ExecutorDispatcher implements Dispatcher {
     private final BacklogSource bulkBacklog;
 
     ExecutorDispatcher(
-            TurnScheduler executor,
-            MemoryBudget budget,
-            ExecutorHandoff.Limits limits,
-            LongSupplier clock,
-            Handler handler) {
-        urgent = new PeerQueue(executor, false, budget, limits, handler);
-        bulk = new PeerQueue(executor, true, budget, limits, handler);
-        urgentBacklog = new BacklogSource(executor, false, budget, limits.backlogMessages(), clock, handler);
-        bulkBacklog = new BacklogSource(executor, true, budget, limits.backlogMessages(), clock, handler);
+            TurnScheduler turns, MemoryBudget budget, Handoff.Limits limits, LongSupplier clock, Handler handler) {
+        urgent = new PeerQueue(turns, false, budget, limits, handler);
+        bulk = new PeerQueue(turns, true, budget, limits, handler);
+        urgentBacklog = new BacklogSource(turns, false, budget, limits.backlogMessages(), clock, handler);
+        bulkBacklog = new BacklogSource(turns, true, budget, limits.backlogMessages(), clock, handler);
     }
 
     @Override
@@ -53,7 +49,7 @@ final class ExecutorDispatcher implements Dispatcher {
 
     /** Lets turns drain a backlog. */
     private static final class BacklogSource implements TurnScheduler.Source {
-        private final TurnScheduler executor;
+        private final TurnScheduler turns;
         private final boolean isBulk;
         private final Backlog backlog;
 
@@ -61,13 +57,13 @@ final class ExecutorDispatcher implements Dispatcher {
         private final AtomicBoolean isAdded = new AtomicBoolean();
 
         BacklogSource(
-                TurnScheduler executor,
+                TurnScheduler turns,
                 boolean isBulk,
                 MemoryBudget budget,
                 int maxMessages,
                 LongSupplier clock,
                 Handler handler) {
-            this.executor = executor;
+            this.turns = turns;
             this.isBulk = isBulk;
             this.backlog = new Backlog(budget, maxMessages, clock, handler, this::signal);
         }
@@ -80,7 +76,7 @@ final class ExecutorDispatcher implements Dispatcher {
 
         private void signal() {
             if (!isAdded.get() && isAdded.compareAndSet(false, true)) {
-                executor.add(this, isBulk);
+                turns.add(this, isBulk);
             }
         }
 

@@ -21,15 +21,15 @@ import org.jspecify.annotations.Nullable;
  * but pauses the source. An incomplete stage holds up the whole queue.
  *
  * <p>A turn takes a batch, and so holds the lock only to copy references. A {@code MessageQueue} in this place was a
- * quarter slower in {@code rafthttp-bench throughput --callback-executor}.
+ * quarter slower in {@code rafthttp-bench throughput --callback-turns}.
  *
  * <p>Thread-safe. State is guarded by this object's monitor, which is not held while calling other code.
  */
 final class PeerQueue implements TurnScheduler.Source {
-    private final TurnScheduler executor;
+    private final TurnScheduler turns;
     private final boolean isBulk;
     private final MemoryBudget budget;
-    private final ExecutorHandoff.Limits limits;
+    private final Handoff.Limits limits;
     private final Dispatcher.Handler handler;
 
     @GuardedBy("this") private final Deque<Item> items = new ArrayDeque<>();
@@ -52,12 +52,12 @@ final class PeerQueue implements TurnScheduler.Source {
             Envelope envelope, long bytes, @Nullable CompletableFuture<Void> backpressure) {}
 
     PeerQueue(
-            TurnScheduler executor,
+            TurnScheduler turns,
             boolean isBulk,
             MemoryBudget budget,
-            ExecutorHandoff.Limits limits,
+            Handoff.Limits limits,
             Dispatcher.Handler handler) {
-        this.executor = executor;
+        this.turns = turns;
         this.isBulk = isBulk;
         this.budget = budget;
         this.limits = limits;
@@ -83,7 +83,7 @@ final class PeerQueue implements TurnScheduler.Source {
         if (closed) {
             close();
         } else if (!wasClaimed) {
-            executor.add(this, isBulk);
+            turns.add(this, isBulk);
         }
         return item.backpressure == null ? RaftCallback.ACCEPTED : item.backpressure;
     }
@@ -106,7 +106,11 @@ final class PeerQueue implements TurnScheduler.Source {
             }
         } finally {
             finish(batch, delivered);
-            accepted.whenComplete((done, failure) -> release());
+            if (Stages.isDone(accepted)) {
+                release();
+            } else {
+                accepted.whenComplete((done, failure) -> release());
+            }
         }
     }
 
@@ -181,7 +185,7 @@ final class PeerQueue implements TurnScheduler.Source {
                 return;
             }
         }
-        executor.add(this, isBulk);
+        turns.add(this, isBulk);
     }
 
     /** Drops all queued and later messages. Idempotent. */

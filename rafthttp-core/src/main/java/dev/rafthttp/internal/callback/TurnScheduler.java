@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.callback;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.IoThread;
@@ -7,12 +8,11 @@ import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
  * messages, then those with entries. The messages stay in their {@link Source} until then. See docs/adr/0022.
  *
  * <p>The node's own thread never submits a turn, because it would deadlock if its queue is full, and a {@code
- * ForkJoinPool} would run that turn before the node's other tasks. A selector thread submits it after its reads, and
+ * ForkJoinPool} would run that turn before the node's other tasks. An I/O thread submits it after its reads, and
  * any other thread asks the pool to.
  *
- * <p>Thread-safe, and holds no lock.
+ * <p>Thread-safe. The monitor is held only to begin and end a turn, and never while calling other code.
  */
 final class TurnScheduler {
     /**
@@ -40,12 +40,17 @@ final class TurnScheduler {
     /** How long one turn keeps delivering. The node's own tasks on the executor, such as its timers, wait that long. */
     private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
+    /** The limit of a turn's {@linkplain Turn#deliverAll overtime}, which is one tick of a typical node. */
+    private static final long MAX_OVERTIME_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
     /** The delay after a rejection doubles from 1 ms up to this value, which is far below a heartbeat interval. */
     private static final int MAX_RETRY_MILLIS = 16;
 
-    private static final CountDownLatch SUBMITTED = new CountDownLatch(0);
+    /** After the close, a turn that has been rejected for this long is abandoned. */
+    private static final int ABANDON_MILLIS = CallbackChain.STALL_SECONDS * 1000;
 
     private final Executor executor;
+    private final BooleanSupplier isShutDown;
     private final Executor pool;
     private final LongSupplier clock;
     private final RateLimitedLogger log;
@@ -54,11 +59,11 @@ final class TurnScheduler {
     private final Queue<Source> urgent = new ConcurrentLinkedQueue<>();
     private final Queue<Source> bulk = new ConcurrentLinkedQueue<>();
 
-    /**
-     * Set while a turn is being submitted, is waiting or is running. Whoever sets it must submit one, and the latch
-     * opens when that is done.
-     */
-    private final AtomicReference<@Nullable CountDownLatch> scheduled = new AtomicReference<>();
+    /** Whether a turn is being submitted, is waiting or is running. Written with the monitor held. */
+    private volatile boolean isScheduled;
+
+    /** The number of turns that are being submitted. A turn can end before its {@code execute} has returned. */
+    @GuardedBy("this") private int submissions;
 
     private final AtomicLong endedTurns = new AtomicLong();
     private volatile boolean closed;
@@ -76,8 +81,9 @@ final class TurnScheduler {
     }
 
     /** @param pool submits turns, and must not reject tasks. One of its threads may block in the node's executor */
-    TurnScheduler(Executor executor, Executor pool, LongSupplier clock) {
+    TurnScheduler(Executor executor, BooleanSupplier isShutDown, Executor pool, LongSupplier clock) {
         this.executor = executor;
+        this.isShutDown = isShutDown;
         this.pool = pool;
         this.clock = clock;
         this.log = new RateLimitedLogger(TurnScheduler.class, clock);
@@ -95,15 +101,15 @@ final class TurnScheduler {
         schedule();
     }
 
+    private boolean hasWork() {
+        return !reports.isEmpty() || (!closed && (!urgent.isEmpty() || !bulk.isEmpty()));
+    }
+
     private void schedule() {
-        if (isScheduled()) {
+        if (isScheduled || !tryBeginTurn()) {
             return;
         }
-        CountDownLatch submitted = new CountDownLatch(1);
-        if (!scheduled.compareAndSet(null, submitted)) {
-            return;
-        }
-        Runnable submit = () -> submit(submitted, 1);
+        Runnable submit = () -> submit(0);
         if (IoThread.isCurrent()) {
             IoThread.defer(submit);
         } else {
@@ -111,19 +117,45 @@ final class TurnScheduler {
         }
     }
 
-    private void submit(CountDownLatch submitted, int retryMillis) {
+    private synchronized boolean tryBeginTurn() {
+        if (isScheduled || !hasWork()) {
+            return false;
+        }
+        isScheduled = true;
+        submissions++;
+        return true;
+    }
+
+    /** After the close, the executor may accept no further task, so the turn continues while there are reports. */
+    private synchronized boolean tryEndTurn() {
+        isScheduled = closed && !reports.isEmpty() && !Interrupts.isSet();
+        return !isScheduled;
+    }
+
+    private void submit(long waitedMillis) {
         String failure = new Turn().submit();
         if (failure == null) {
-            submitted.countDown();
-        } else if (closed) {
+            endSubmission();
+        } else if (closed && (isShutDown.getAsBoolean() || waitedMillis >= ABANDON_MILLIS)) {
             log.warn("the callback executor {}; close the transport before shutting down its executor", failure);
-            scheduled.set(null);
-            submitted.countDown();
+            abandonTurn();
         } else {
             log.warn("the callback executor {}; retrying, while received messages wait", failure);
-            CompletableFuture.delayedExecutor(retryMillis, TimeUnit.MILLISECONDS, pool)
-                    .execute(() -> submit(submitted, Math.min(2 * retryMillis, MAX_RETRY_MILLIS)));
+            long delay = Math.min(waitedMillis + 1, MAX_RETRY_MILLIS);
+            CompletableFuture.delayedExecutor(delay, TimeUnit.MILLISECONDS, pool)
+                    .execute(() -> submit(waitedMillis + delay));
         }
+    }
+
+    private synchronized void endSubmission() {
+        submissions--;
+        notifyAll();
+    }
+
+    private synchronized void abandonTurn() {
+        isScheduled = false;
+        reports.clear();
+        endSubmission();
     }
 
     /** One task on the node's executor. */
@@ -134,7 +166,8 @@ final class TurnScheduler {
         private volatile @Nullable Thread submitter;
         private boolean ranInSubmitter;
 
-        private long startNanos;
+        private long endNanos;
+        private boolean isOvertime;
         private boolean isBulk;
         private int batch;
 
@@ -169,8 +202,23 @@ final class TurnScheduler {
             }
         }
 
+        /**
+         * Delivers until the time is up, and then only what is urgent. Heartbeats that have arrived during a slow call
+         * must precede the election timer that became due during it. This overtime lasts no longer than the turn
+         * before it, so that a flood cannot starve the node's ticks.
+         */
         private void deliverAll() {
-            startNanos = clock.getAsLong();
+            long start = clock.getAsLong();
+            deliverUntil(start + TURN_NANOS);
+            if (!urgent.isEmpty() && !Interrupts.isSet()) {
+                long now = clock.getAsLong();
+                isOvertime = true;
+                deliverUntil(now + Math.min(now - start, MAX_OVERTIME_NANOS));
+            }
+        }
+
+        private void deliverUntil(long nanos) {
+            endNanos = nanos;
             boolean mayHaveMore;
             do {
                 mayHaveMore = runReport() || runSource();
@@ -186,7 +234,7 @@ final class TurnScheduler {
         }
 
         private boolean runSource() {
-            isBulk = urgent.isEmpty() || (overtakes >= MAX_OVERTAKES && !bulk.isEmpty());
+            isBulk = isBulkDue();
             Source source = closed ? null : (isBulk ? bulk : urgent).poll();
             if (source != null) {
                 batch = 0;
@@ -195,56 +243,61 @@ final class TurnScheduler {
             return source != null;
         }
 
+        private boolean isBulkDue() {
+            return !isOvertime && !bulk.isEmpty() && (urgent.isEmpty() || overtakes >= MAX_OVERTAKES);
+        }
+
         /** Counts a delivered message, and returns whether its source may deliver another one now. */
         boolean onDelivered() {
             overtakes = !isBulk && !bulk.isEmpty() ? overtakes + 1 : 0;
-            boolean isOtherPriorityDue = isBulk ? !urgent.isEmpty() : overtakes >= MAX_OVERTAKES;
+            boolean isOtherPriorityDue = isBulk ? !urgent.isEmpty() : !isOvertime && overtakes >= MAX_OVERTAKES;
             return ++batch < BATCH_MESSAGES && !isOtherPriorityDue && reports.isEmpty() && !closed && !isOver();
         }
 
         /** An interrupt must reach the executor, and must not fail the next call. */
         private boolean isOver() {
-            return Interrupts.isSet() || clock.getAsLong() - startNanos >= TURN_NANOS;
+            return Interrupts.isSet() || clock.getAsLong() - endNanos >= 0;
         }
 
         private void end() {
             endedTurns.incrementAndGet();
-            scheduled.set(null);
-            // After the close, the executor may accept no further task, so this one delivers the remaining reports.
-            while (closed && !Interrupts.isSet() && !reports.isEmpty() && scheduled.compareAndSet(null, SUBMITTED)) {
+            while (!tryEndTurn()) {
                 runReport();
-                scheduled.set(null);
             }
-            if (!reports.isEmpty() || (!closed && (!urgent.isEmpty() || !bulk.isEmpty()))) {
-                schedule();
-            }
+            schedule();
         }
     }
 
     boolean isScheduled() {
-        return scheduled.get() != null;
+        return isScheduled;
     }
 
     long endedTurns() {
         return endedTurns.get();
     }
 
-    /** Stops delivering messages, which their sources must then drop. Reports are still delivered, without retries. */
+    /** Stops delivering messages, which their sources must then drop. Reports are still delivered. */
     void close() {
         closed = true;
     }
 
     /** Implements {@link ExecutorHandoff#flush}. */
     void flush(long millis) {
-        if (reports.isEmpty()) {
-            return;
-        }
-        // A turn that has just ended may not have scheduled its successor yet.
-        schedule();
-        CountDownLatch submitted = scheduled.get();
-        if (submitted != null && !Interrupts.awaitUninterruptibly(millis, submitted::await)) {
+        if (!Interrupts.awaitUninterruptibly(millis, this::awaitTurnForReports)) {
             log.warn("close timed out before the callback executor accepted the last reports");
         }
+    }
+
+    private synchronized boolean awaitTurnForReports(long timeout, TimeUnit unit) throws InterruptedException {
+        long end = System.nanoTime() + unit.toNanos(timeout);
+        while (!reports.isEmpty() && (!isScheduled || submissions > 0)) {
+            long left = end - System.nanoTime();
+            if (left <= 0) {
+                return false;
+            }
+            TimeUnit.NANOSECONDS.timedWait(this, left);
+        }
+        return true;
     }
 
     boolean isClosed() {

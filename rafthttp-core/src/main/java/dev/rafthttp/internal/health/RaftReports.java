@@ -9,9 +9,9 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportStatus.Removal;
-import dev.rafthttp.internal.callback.ExecutorHandoff;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.Interrupts;
@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reports events to the Raft node. Its {@code report} callbacks run on the executor, because the thread that emitted
- * the event may be inside {@code send}; see also {@link #direct}. Exceptions from Raft are
+ * the event may be inside {@code send}; see also {@link #on}. Exceptions from Raft are
  * logged, and JVM errors are also passed to the uncaught exception handler ({@link FatalErrors}). Thread-safe.
  *
  * <p>On the executor, callbacks about a peer's state run one at a time. This preserves their order, and prevents
@@ -47,11 +47,18 @@ public final class RaftReports {
     /** The minimum time between two reports that the same peer is unreachable. */
     private static final long UNREACHABLE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /**
+     * The maximum number of pending drop reports: one per 8 KiB of heap, up to 65,536. A limit is needed because a peer
+     * can report drops for any number of groups.
+     */
+    static final int MAX_WAITING_DROPS = (int) Math.min(1 << 16, MemoryBudget.HEAP_BYTES >> 13);
+
     private final RaftCallback raft;
     private final Executor executor;
     private final Executor serial;
     private final Scheduler clock;
     private final AtomicReference<@Nullable Removal> removal = new AtomicReference<>();
+    private final Set<MemberId> waitingPeers = ConcurrentHashMap.newKeySet();
     private final Set<Drop> waitingDrops = ConcurrentHashMap.newKeySet();
 
     private record Drop(MemberId peer, long group, DropReason reason) {}
@@ -68,9 +75,13 @@ public final class RaftReports {
         this.clock = clock;
     }
 
-    /** Returns reports that run on the thread of the event, for a callback that is thread-safe and never blocks. */
-    public static RaftReports direct(RaftCallback raft, Scheduler clock) {
-        return new RaftReports(raft, Runnable::run, Runnable::run, clock);
+    /**
+     * Returns reports that are all passed straight to an executor.
+     *
+     * @param serial runs tasks in order. It may use the calling thread if the callback is thread-safe and never blocks
+     */
+    public static RaftReports on(Executor serial, RaftCallback raft, Scheduler clock) {
+        return new RaftReports(raft, serial, serial, clock);
     }
 
     /** Returns the consumer of a peer's events. It emits what it concludes to {@code events}. */
@@ -78,8 +89,14 @@ public final class RaftReports {
         return new OfPeer(peer, health, events);
     }
 
+    /** Reports that a peer is unreachable, unless that report is already pending. */
     public void unreachable(MemberId peer) {
-        reportSerially("peer " + peer + " is unreachable", () -> raft.reportUnreachable(peer));
+        if (waitingPeers.add(peer)) {
+            reportSerially("peer " + peer + " is unreachable", () -> {
+                waitingPeers.remove(peer);
+                raft.reportUnreachable(peer);
+            });
+        }
     }
 
     /** Reports the outcome of an outbound snapshot. */
@@ -102,7 +119,7 @@ public final class RaftReports {
         Drop drop = new Drop(peer, group, reason);
         // Exempt drops for unknown peers from the limit. Only the local Raft node can cause them, and an unknown peer
         // is never reported as unreachable.
-        if (reason != DropReason.UNKNOWN_PEER && waitingDrops.size() >= ExecutorHandoff.MAX_WAITING_DROPS) {
+        if (reason != DropReason.UNKNOWN_PEER && waitingDrops.size() >= MAX_WAITING_DROPS) {
             return waitingDrops.contains(drop);
         }
         if (waitingDrops.add(drop)) {
@@ -115,7 +132,7 @@ public final class RaftReports {
     }
 
     /** Notifies Raft that a peer has reported the removal of this member. Only the first call has an effect. */
-    void removed(RemovedMemberException cause) {
+    public void removed(RemovedMemberException cause) {
         Removal reported = new Removal(cause.reportedBy(), clock.now(), cause.getMessage());
         if (removal.compareAndSet(null, reported)) {
             executor.execute(() -> run("this member was removed", () -> raft.reportRemoved(cause)));

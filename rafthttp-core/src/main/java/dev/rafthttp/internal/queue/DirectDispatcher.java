@@ -5,6 +5,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.util.Flusher;
+import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.Mailbox;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -24,9 +25,24 @@ public final class DirectDispatcher implements Dispatcher {
     /** @param pool drains the backlog, so that the Raft thread that completes a stage does not */
     public DirectDispatcher(
             MemoryBudget budget, int maxFlowMessages, LongSupplier clock, Executor pool, Handler handler) {
-        this.handler = handler;
+        this.handler = new OnOwnThread(handler);
         this.flusher = new Flusher(new Mailbox(pool), this::drain);
-        this.backlog = new Backlog(budget, maxFlowMessages, clock, handler, flusher::signalLater);
+        this.backlog = new Backlog(budget, maxFlowMessages, clock, this.handler, flusher::signalLater);
+    }
+
+    /** Clears an interrupt that Raft has left on the transport's thread. */
+    private record OnOwnThread(Handler next) implements Handler {
+        @Override
+        public CompletionStage<Void> process(Envelope envelope) {
+            CompletionStage<Void> accepted = next.process(envelope);
+            Interrupts.clear();
+            return accepted;
+        }
+
+        @Override
+        public void dropped(Envelope envelope, DropReason reason) {
+            next.dropped(envelope, reason);
+        }
     }
 
     @Override

@@ -41,8 +41,11 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -94,10 +97,16 @@ class CallbackChainTest {
             }
         };
         chain = new CallbackChain(
-                recording, callbackExecutor, pool, config.memory().ledger(), () -> nanos);
+                recording,
+                callbackExecutor,
+                pool,
+                UnaryOperator.identity(),
+                config.memory().ledger(),
+                () -> nanos);
         environment = new PeerEnvironment(
                 config,
-                chain.first(),
+                chain.node(),
+                chain.handoff(),
                 new VirtualScheduler(),
                 Runnable::run,
                 new Random(1),
@@ -292,7 +301,10 @@ class CallbackChainTest {
         raft = envelope -> envelope.message().getIndex() == 0 ? leader : RaftCallback.ACCEPTED;
         List<CompletableFuture<Void>> stages = List.of(
                 post(MsgProp, 0),
-                chain.first().processSnapshot(envelope(0, MsgSnap, 0, 1)).toCompletableFuture());
+                chain.handoff()
+                        .wrap(chain.node())
+                        .processSnapshot(envelope(0, MsgSnap, 0, 1))
+                        .toCompletableFuture());
         receive(MsgApp, 1);
 
         runAll();
@@ -319,7 +331,7 @@ class CallbackChainTest {
 
     @Test
     void shouldKeepReceivedSnapshotWhenBudgetIsExceeded() throws Exception {
-        CompletionStage<Void> snapshot = chain.first().processSnapshot(envelope(0, MsgSnap, 5, 1));
+        CompletionStage<Void> snapshot = chain.handoff().wrap(chain.node()).processSnapshot(envelope(0, MsgSnap, 5, 1));
         nanos += TimeUnit.SECONDS.toNanos(1);
 
         config.memory().charge(2 * BUDGET_BYTES);
@@ -352,7 +364,7 @@ class CallbackChainTest {
     void shouldWaitForSubmissionOfLastReportsButNotForTheirDelivery() {
         ExecutorHandoff callback = chain.onExecutor().orElseThrow();
         callback.close();
-        callback.reportUnreachable(PEER);
+        environment.reports().unreachable(PEER);
         Thread closer = new Thread(() -> callback.flush(Timeouts.LONG.toMillis()));
 
         closer.start();
@@ -405,16 +417,67 @@ class CallbackChainTest {
     }
 
     @Test
-    void shouldStopRetryingWhenClosed() throws Exception {
+    void shouldDeliverLastReportWhenExecutorIsBrieflyFullAfterClose() {
         executor = FULL;
-        receive(MsgApp, 1);
-        pool.runNext();
-
         chain.onExecutor().orElseThrow().close();
-        await().until(() -> pool.pending() > 0);
+        environment.reports().unreachable(PEER);
         pool.runNext();
 
-        assertThat(chain.onExecutor().orElseThrow().isBusy()).isFalse();
+        executor = raftThread;
+        await().until(() -> pool.pending() > 0);
+        runAll();
+
+        assertThat(calls).containsExactly("unreachable 2");
+    }
+
+    @Test
+    void shouldStopRetryingWhenClosedAndExecutorIsShutDown() {
+        ExecutorService stopped = Executors.newSingleThreadExecutor();
+        stopped.shutdown();
+        start(Optional.of(stopped));
+        ExecutorHandoff handoff = chain.onExecutor().orElseThrow();
+        handoff.close();
+
+        environment.reports().unreachable(PEER);
+        pool.runNext();
+        handoff.flush(Timeouts.LONG.toMillis());
+
+        assertThat(handoff.isBusy()).isFalse();
+        assertThat(log.warnings()).singleElement().asString().contains("close the transport before");
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, 7})
+    void shouldDeliverHeartbeatsBeforeTimerWhenBothArriveDuringSlowCall(long group) {
+        raft = envelope -> {
+            if (calls.size() == 1) {
+                nanos += TimeUnit.SECONDS.toNanos(2);
+                LongStream.range(0, QUEUE_MESSAGES).forEach(index -> receive(group, MsgHeartbeat, index, 1));
+                raftThread.execute(() -> calls.add("timer"));
+            }
+            return RaftCallback.ACCEPTED;
+        };
+        receive(group, MsgApp, 1, 1);
+        receive(group, MsgApp, 2, 1);
+
+        runAll();
+
+        assertThat(calls).endsWith("MsgHeartbeat 99", "timer", "MsgApp 2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 2", "2000, 2100"})
+    void shouldEndTurnWhileUrgentMessagesKeepArriving(long firstCallMillis, long turnMillis) {
+        raft = envelope -> {
+            nanos += TimeUnit.MILLISECONDS.toNanos(calls.size() == 1 ? firstCallMillis : 1);
+            receive(MsgHeartbeat, 0);
+            return RaftCallback.ACCEPTED;
+        };
+        receive(MsgApp, 1);
+
+        runOneTurn();
+
+        assertThat(TimeUnit.NANOSECONDS.toMillis(nanos)).isEqualTo(turnMillis);
     }
 
     @Test
@@ -516,7 +579,8 @@ class CallbackChainTest {
     }
 
     private CompletableFuture<Void> post(MessageType type, long index) throws Exception {
-        return chain.first()
+        return chain.handoff()
+                .wrap(chain.node())
                 .process(envelope(Envelope.NO_GROUP, type, index, 1))
                 .toCompletableFuture();
     }

@@ -9,7 +9,6 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.PeerFixture;
-import dev.rafthttp.internal.callback.ExecutorHandoff;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,7 +38,8 @@ class RaftReportsTest {
     @Test
     void shouldReportOnCallingThreadWhenHookReplacesExecutor() {
         List<String> calls = new ArrayList<>();
-        RaftReports direct = RaftReports.direct(
+        RaftReports direct = RaftReports.on(
+                Runnable::run,
                 new RaftCallback() {
                     @Override
                     public CompletionStage<Void> process(Envelope envelope) {
@@ -70,7 +70,7 @@ class RaftReportsTest {
 
     @Test
     void shouldRejectNewDropReportsWhileTooManyArePending() {
-        long limit = ExecutorHandoff.MAX_WAITING_DROPS;
+        long limit = RaftReports.MAX_WAITING_DROPS;
         for (long group = 1; group <= limit; group++) {
             assertThat(reports.dropped(A, group, DropReason.BACKLOG_FULL)).isTrue();
         }

@@ -37,7 +37,7 @@ class UnreachableReportsTest {
         PendingEvents pending = new PendingEvents(events);
         pending.postFailed(Envelope.of(TestMessages.heartbeat(1)), false, new PeerUnreachableException("refused"));
         pending.emit();
-        fixture.scheduler.advance(Duration.ofSeconds(10));
+        advance(Duration.ofSeconds(10));
 
         assertReports(1);
     }
@@ -72,7 +72,7 @@ class UnreachableReportsTest {
     void shouldReportOncePerSecondWhenMessagesAreLost() {
         for (int i = 0; i < 35; i++) {
             loseMessage();
-            fixture.scheduler.advance(Duration.ofMillis(100));
+            advance(Duration.ofMillis(100));
         }
 
         assertReports(4);
@@ -81,10 +81,10 @@ class UnreachableReportsTest {
     @Test
     void shouldDeferReportWhenPreviousReportWasRecent() {
         loseMessage();
-        fixture.scheduler.advance(Duration.ofMillis(500));
+        advance(Duration.ofMillis(500));
         loseMessage();
 
-        fixture.scheduler.advance(Duration.ofSeconds(10));
+        advance(Duration.ofSeconds(10));
 
         assertReports(2);
     }
@@ -93,7 +93,7 @@ class UnreachableReportsTest {
     void shouldNotRepeatReportWithoutFurtherMessageLoss() {
         loseMessage();
 
-        fixture.scheduler.advance(Duration.ofSeconds(10));
+        advance(Duration.ofSeconds(10));
 
         assertReports(1);
     }
@@ -102,7 +102,7 @@ class UnreachableReportsTest {
     void shouldReportImmediatelyWhenNewOutageBeginsAfterInterval() {
         loseMessage();
         events.emit(new InternalEvent.Responsive());
-        fixture.scheduler.advance(Duration.ofSeconds(1));
+        advance(Duration.ofSeconds(1));
 
         loseMessage();
 
@@ -112,15 +112,15 @@ class UnreachableReportsTest {
     @Test
     void shouldDeferReportWhenNewOutageBeginsWithinInterval() {
         loseMessage();
-        fixture.scheduler.advance(Duration.ofMillis(300));
+        advance(Duration.ofMillis(300));
         events.emit(new InternalEvent.Responsive());
         loseMessage();
         loseMessage();
         assertReports(1);
 
-        fixture.scheduler.advance(Duration.ofMillis(699));
+        advance(Duration.ofMillis(699));
         assertReports(1);
-        fixture.scheduler.advance(Duration.ofMillis(1));
+        advance(Duration.ofMillis(1));
 
         assertReports(2);
     }
@@ -132,7 +132,7 @@ class UnreachableReportsTest {
         loseMessage();
 
         events.health().close();
-        fixture.scheduler.advance(Duration.ofSeconds(2));
+        advance(Duration.ofSeconds(2));
 
         assertReports(1);
     }
@@ -142,7 +142,7 @@ class UnreachableReportsTest {
         for (int i = 0; i < 2500; i++) {
             loseMessage();
             events.emit(new InternalEvent.Responsive());
-            fixture.scheduler.advance(Duration.ofMillis(1));
+            advance(Duration.ofMillis(1));
         }
 
         assertReports(3);
@@ -152,7 +152,7 @@ class UnreachableReportsTest {
     void shouldReportOnceWhenDialsKeepFailing() {
         for (int dial = 0; dial < 200; dial++) {
             failDial();
-            fixture.scheduler.advance(Duration.ofMillis(225));
+            advance(Duration.ofMillis(225));
         }
 
         assertReports(1);
@@ -161,10 +161,10 @@ class UnreachableReportsTest {
     @Test
     void shouldReportAgainWhenMessagesAreLostDuringOutage() {
         failDial();
-        fixture.scheduler.advance(Duration.ofSeconds(30));
+        advance(Duration.ofSeconds(30));
         loseMessage();
         failDial();
-        fixture.scheduler.advance(Duration.ofSeconds(1));
+        advance(Duration.ofSeconds(1));
         failDial();
 
         assertReports(2);
@@ -174,7 +174,7 @@ class UnreachableReportsTest {
     void shouldReportAgainWhenDialFailsAfterRecovery() {
         failDial();
         events.emit(new InternalEvent.Responsive());
-        fixture.scheduler.advance(Duration.ofSeconds(1));
+        advance(Duration.ofSeconds(1));
 
         failDial();
 
@@ -184,5 +184,11 @@ class UnreachableReportsTest {
     private void assertReports(int count) {
         fixture.executor.runAll();
         assertThat(fixture.raft.unreachable()).hasSize(count);
+    }
+
+    /** Delivers the pending report first, because it would absorb the next one. */
+    private void advance(Duration time) {
+        fixture.executor.runAll();
+        fixture.scheduler.advance(time);
     }
 }

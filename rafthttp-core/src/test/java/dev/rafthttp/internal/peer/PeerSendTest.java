@@ -327,8 +327,8 @@ class PeerSendTest {
             etcd.peer.send(Envelope.of(heartbeat(1)));
             etcd.peer.send(Envelope.of(heartbeat(2)));
             etcd.fixture.scheduler.advance(Duration.ofMillis(10));
+            etcd.settle();
         }
-        etcd.settle();
 
         assertThat(etcd.raft.unreachable()).hasSize(3);
     }

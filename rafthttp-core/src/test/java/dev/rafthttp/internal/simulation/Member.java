@@ -5,6 +5,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.internal.callback.Handoff;
 import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.events.Listeners;
@@ -125,6 +126,7 @@ final class Member implements RaftCallback {
                 config,
                 this,
                 node,
+                new Handoff.Direct(host, host::nanoTime),
                 reports,
                 host,
                 host,

@@ -10,6 +10,7 @@ import static dev.rafthttp.system.ShippedModule.CLASSES;
 import static dev.rafthttp.system.ShippedModule.in;
 
 import dev.rafthttp.internal.client.PeerControl;
+import dev.rafthttp.internal.health.RaftReports;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.SnapshotRejectedException;
 import dev.rafthttp.internal.snapshot.StagedSnapshot;
@@ -48,6 +49,7 @@ class DependenciesTest {
                         .and(not(belongToAnyOf(
                                 TransportInternals.class,
                                 PeerControl.class,
+                                RaftReports.class,
                                 StagingDirectory.class,
                                 StagedSnapshot.class,
                                 SnapshotRejectedException.class))))

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.peer.common;
 
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.internal.callback.Handoff;
 import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.events.Listeners;
@@ -19,6 +20,7 @@ import java.util.random.RandomGenerator;
  *
  * @param callback the application's callback. Messages are delivered through {@code node} instead
  * @param node tracks the attached Raft node
+ * @param handoff moves received messages to the thread on which the node expects them
  * @param reports delivers all other events to the Raft node
  * @param executor runs reports, backlogged proposals and the write scheduler. It must start a task even while others
  *     block, and must never reject one
@@ -29,6 +31,7 @@ public record PeerEnvironment(
         TransportConfig config,
         RaftCallback callback,
         LocalNode node,
+        Handoff handoff,
         RaftReports reports,
         Scheduler scheduler,
         Executor executor,
@@ -37,7 +40,7 @@ public record PeerEnvironment(
         Listeners listeners,
         RelayHooks hooks) {
 
-    /** Creates the environment of a new transport. */
+    /** Creates the environment of a new transport, whose own threads call the node. */
     public PeerEnvironment(
             TransportConfig config,
             RaftCallback callback,
@@ -49,10 +52,34 @@ public record PeerEnvironment(
         this(
                 config,
                 callback,
+                new Handoff.Direct(executor, scheduler::nanoTime),
+                scheduler,
+                executor,
+                random,
+                listeners,
+                hooks);
+    }
+
+    /** Creates the environment of a new transport. */
+    public PeerEnvironment(
+            TransportConfig config,
+            RaftCallback callback,
+            Handoff handoff,
+            Scheduler scheduler,
+            Executor executor,
+            RandomGenerator random,
+            List<TransportListener> listeners,
+            RelayHooks hooks) {
+        this(
+                config,
+                callback,
                 new LocalNode(UUID.randomUUID().toString(), callback),
+                handoff,
                 config.isCallbackDirect()
-                        ? RaftReports.direct(callback, scheduler)
-                        : new RaftReports(callback, executor, scheduler),
+                        ? RaftReports.on(Runnable::run, callback, scheduler)
+                        : handoff.reportExecutor()
+                                .map(serial -> RaftReports.on(serial, callback, scheduler))
+                                .orElseGet(() -> new RaftReports(callback, executor, scheduler)),
                 scheduler,
                 executor,
                 WriteScheduler.ofProcessors(executor, scheduler),

@@ -5,7 +5,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.callback.ExecutorHandoff;
+import dev.rafthttp.internal.callback.Handoff;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.common.LocalNode.Recipient;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
@@ -13,11 +13,9 @@ import dev.rafthttp.internal.peer.common.PeerEvents;
 import dev.rafthttp.internal.peer.common.RestartDetector;
 import dev.rafthttp.internal.protocol.MessageRules;
 import dev.rafthttp.internal.protocol.RemovalCheck;
-import dev.rafthttp.internal.queue.DirectDispatcher;
 import dev.rafthttp.internal.queue.Dispatcher;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
-import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
@@ -86,20 +84,12 @@ public final class Inbox {
             return null;
         }
         restarts.nodeActive();
-        RaftCallback node = nodeOf(recipient, lane, envelope);
-        if (node == null) {
+        if (nodeOf(recipient, lane, envelope) == null) {
             return null;
-        }
-        if (!(node instanceof ExecutorHandoff) && Dispatcher.pausesStream(envelope)) {
-            try {
-                return process(recipient, node, lane, envelope);
-            } finally {
-                Interrupts.clear();
-            }
         }
         NodeQueues current = queues;
         if (current == null || !current.recipient.equals(recipient)) {
-            current = openQueues(recipient, node);
+            current = openQueues(recipient);
         }
         CompletionStage<Void> accepted = current.dispatcher.dispatch(envelope);
         // Always treat a group's message as accepted. The backlog counts its own drops, which can occur long after the
@@ -108,8 +98,8 @@ public final class Inbox {
     }
 
     /** Returns the recipient's queues, which are closed if the node has detached or the peer is closed. */
-    private NodeQueues openQueues(Recipient recipient, RaftCallback node) {
-        NodeQueues opened = new NodeQueues(recipient, node);
+    private NodeQueues openQueues(Recipient recipient) {
+        NodeQueues opened = new NodeQueues(recipient);
         NodeQueues stale = opened;
         synchronized (this) {
             NodeQueues current = queues;
@@ -157,58 +147,19 @@ public final class Inbox {
         return Objects.requireNonNull(result, "RaftCallback.process returned null");
     }
 
-    /** Passes a message to Raft. */
-    private CompletionStage<Void> process(Recipient recipient, RaftCallback node, Lane lane, Envelope envelope) {
-        MessageType type = envelope.message().getType();
-        CompletionStage<Void> accepted;
-        try {
-            accepted = requireStage(node.process(envelope));
-        } catch (Exception | Error e) {
-            return failed(recipient, lane, type, e);
-        }
-        if (Stages.isDone(accepted)) {
-            return RaftCallback.ACCEPTED;
-        }
-        environment.memory().ledger().awaits(accepted);
-        return accepted.exceptionallyCompose(failure -> failed(recipient, lane, type, Failures.cause(failure)));
-    }
-
-    /**
-     * Logs and counts a failure of the Raft callback.
-     *
-     * @throws Error if the failure is fatal, so that the stream is closed
-     */
-    private CompletionStage<Void> failed(Recipient recipient, Lane lane, MessageType type, Throwable failure) {
-        if (failure instanceof Error error && FatalErrors.isFatal(error)) {
-            FatalErrors.report(error);
-            throw error;
-        }
-        // Do not count the failure if the Raft node has detached. In that case, the node fails the pending messages
-        // and counts them itself.
-        if (recipient.isAttached()) {
-            events.emit(new PeerEvent.ProcessFailed(lane, type, failure));
-        }
-        return RaftCallback.ACCEPTED;
-    }
-
-    /** The messages that wait for one node. Failures never close the stream, because other groups share it. */
+    /** The messages that wait for one node. */
     private final class NodeQueues implements Dispatcher.Handler {
         private final Recipient recipient;
         private final Dispatcher dispatcher;
 
-        NodeQueues(Recipient recipient, RaftCallback node) {
+        NodeQueues(Recipient recipient) {
             int maxMessages = environment.config().capacities().queueMessages();
             this.recipient = recipient;
-            this.dispatcher = node instanceof ExecutorHandoff onExecutor
-                    ? onExecutor.newDispatcher(
+            this.dispatcher = environment
+                    .handoff()
+                    .newDispatcher(
                             environment.memory(),
-                            new ExecutorHandoff.Limits(maxMessages, maxMessages, EXECUTOR_QUEUE_BYTES),
-                            this)
-                    : new DirectDispatcher(
-                            environment.memory(),
-                            maxMessages,
-                            environment.scheduler()::nanoTime,
-                            environment.executor(),
+                            new Handoff.Limits(maxMessages, maxMessages, EXECUTOR_QUEUE_BYTES),
                             this);
         }
 
@@ -222,21 +173,25 @@ public final class Inbox {
             }
             CompletionStage<Void> accepted;
             try {
-                RaftCallback target = node instanceof ExecutorHandoff onExecutor ? onExecutor.target() : node;
-                accepted = Inbox.this.process(recipient, target, lane, envelope);
-            } catch (Error reported) {
-                accepted = CompletableFuture.failedStage(reported);
+                accepted = requireStage(node.process(envelope));
+            } catch (Exception | Error e) {
+                return failed(lane, type, e);
             }
-            // An interrupt on the node's executor belongs to the node.
-            if (!(node instanceof ExecutorHandoff)) {
-                Interrupts.clear();
+            if (Stages.isDone(accepted)) {
+                return RaftCallback.ACCEPTED;
             }
-            return Stages.isDone(accepted)
-                    ? accepted
-                    : accepted.exceptionallyCompose(reported -> {
-                        events.emit(new PeerEvent.ProcessFailed(lane, type, Failures.cause(reported)));
-                        return RaftCallback.ACCEPTED;
-                    });
+            environment.memory().ledger().awaits(accepted);
+            return accepted.exceptionallyCompose(failure -> failed(lane, type, Failures.cause(failure)));
+        }
+
+        /** Logs and counts a failure of Raft. A fatal one fails the result, which closes a stream that waits for it. */
+        private CompletionStage<Void> failed(Lane lane, MessageType type, Throwable failure) {
+            FatalErrors.report(failure);
+            // A node that has detached fails its pending messages, and counts them itself.
+            if (recipient.isAttached()) {
+                events.emit(new PeerEvent.ProcessFailed(lane, type, failure));
+            }
+            return FatalErrors.isFatal(failure) ? CompletableFuture.failedStage(failure) : RaftCallback.ACCEPTED;
         }
 
         @Override

@@ -130,7 +130,7 @@ public final class PostReceiver {
         if (node == null) {
             throw new NodeDetachedException();
         }
-        return node;
+        return environment.handoff().wrap(node);
     }
 
     /**

@@ -222,7 +222,9 @@ class StreamReceiverTest {
             }
         });
         StreamReceiver older = harness.accept(StreamType.MESSAGE);
-        assertThatThrownBy(() -> older.receive(frames(heartbeat(1)))).hasMessage("broken Raft");
+        older.receive(frames(heartbeat(1)));
+        harness.settle();
+        assertThat(harness.peer.streams().isReceiving(StreamType.MESSAGE)).isFalse();
 
         harness.accept(StreamType.MESSAGE).receive(frames(heartbeat(2)));
 
