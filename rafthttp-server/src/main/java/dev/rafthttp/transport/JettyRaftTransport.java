@@ -28,7 +28,6 @@ import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.internal.tls.TlsFileException;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsMaterial;
-import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.ProxyUrl;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -218,7 +217,6 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private static final Duration MAX_TIMEOUT = Duration.ofDays(365);
 
         private static final int MIN_MESSAGE_BYTES = 1 << 10;
-        private static final int MIN_MEMORY_BYTES = 1 << 20;
 
         private final MemberId member;
         private final ClusterId cluster;
@@ -581,13 +579,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * @param bytes from 1 MiB to the size of the default budget
          */
         public Builder maxMemoryBytes(long bytes) {
-            long max = MemoryBudget.ofProcess().maxBytes();
-            check(
-                    bytes >= MIN_MEMORY_BYTES && bytes <= max,
-                    "memory budget must be between " + LogText.size(MIN_MEMORY_BYTES)
-                            + " and " + LogText.size(max) + " (the default for this heap size), but is " + bytes
-                            + " bytes");
-            memory = new MemoryBudget(bytes);
+            memory = new MemoryBudget(MemoryBudget.checkSize(bytes));
             return this;
         }
 

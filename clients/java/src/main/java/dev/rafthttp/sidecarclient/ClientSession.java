@@ -63,7 +63,7 @@ final class ClientSession {
     private final Connection connection;
 
     /** Holds suppliers, so that messages are encoded on the writer's thread and not on Raft's. */
-    private final MessageQueues<Supplier<FromNode>> outbox = new MessageQueues<>();
+    private final MessageQueues<Supplier<FromNode>> outbox;
 
     private final SessionInbox inbox;
     private final Set<MemberId> recipients = ConcurrentHashMap.newKeySet();
@@ -87,6 +87,8 @@ final class ClientSession {
             CallbackChain callbacks,
             MemberTable members,
             MemoryBudget memory,
+            MemoryLimits limits,
+            Supervisor supervisor,
             Reports reports,
             RateLimitedLogger deliveryLog,
             Executor threads,
@@ -101,6 +103,7 @@ final class ClientSession {
     ClientSession(Context context) {
         this.context = context;
         connection = new Connection(context.endpoint);
+        outbox = new MessageQueues<>(context.limits.sendQueueBytes());
         inbox = new SessionInbox(context, this::isLive);
     }
 
@@ -111,7 +114,7 @@ final class ClientSession {
     /** Connects, and waits for the sidecar's Welcome. */
     void open(Hello hello) throws IOException {
         Runnable timeout = () -> end(new SocketTimeoutException("no session after " + CONNECT_TIMEOUT_SECONDS + " s"));
-        Future<?> deadline = context.timer.schedule(timeout, CONNECT_TIMEOUT_SECONDS, SECONDS);
+        Future<?> deadline = context.timer.schedule(context.supervisor.wrap(timeout), CONNECT_TIMEOUT_SECONDS, SECONDS);
         try {
             connection.open();
             // The Hello counts as the first ping, so that a suspension during the handshake ends the session too.
@@ -128,7 +131,7 @@ final class ClientSession {
         }
         lastTickNanos = now;
         isOpen = true;
-        Future<?> ticks = context.timer.scheduleWithFixedDelay(this::tick, 1, 1, SECONDS);
+        Future<?> ticks = context.timer.scheduleWithFixedDelay(context.supervisor.wrap(this::tick), 1, 1, SECONDS);
         ended.thenRun(() -> ticks.cancel(false));
         context.threads.execute(() -> run(this::write));
     }
@@ -172,7 +175,7 @@ final class ClientSession {
             if (isClosing || hasEnded()) {
                 context.reports.noSession(envelope.peer());
             } else {
-                context.reports.queueFull(envelope);
+                context.reports.queueFull(envelope, context.limits.sendQueueBytes());
             }
         }
     }

@@ -11,11 +11,11 @@ import org.jspecify.annotations.Nullable;
  * empty. Thread-safe.
  */
 final class MessageQueues<T> {
-    static final int MAX_BYTES = 32 << 20;
 
     /** The heap that a decoded message needs beyond its encoding. It limits a queue to about 100,000 heartbeats. */
     private static final int OVERHEAD_BYTES = 256;
 
+    private final long maxBytes;
     private final Lane<T> urgent = new Lane<>();
     private final Lane<T> bulk = new Lane<>();
 
@@ -26,6 +26,10 @@ final class MessageQueues<T> {
     private static final class Lane<T> {
         private final Queue<Element<T>> elements = new ArrayDeque<>();
         private long bytes;
+    }
+
+    MessageQueues(long maxBytes) {
+        this.maxBytes = maxBytes;
     }
 
     static long weight(Message message) {
@@ -39,7 +43,7 @@ final class MessageQueues<T> {
      */
     synchronized boolean offer(T value, long bytes, boolean isUrgent) {
         Lane<T> lane = isUrgent ? urgent : bulk;
-        if (isClosed || (bytes > 0 && lane.bytes > 0 && lane.bytes + bytes > MAX_BYTES)) {
+        if (isClosed || (bytes > 0 && lane.bytes > 0 && lane.bytes + bytes > maxBytes)) {
             return false;
         }
         lane.elements.add(new Element<>(value, bytes));

@@ -4,8 +4,10 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.health.RaftReports;
+import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.IoThread;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.util.Arrays;
 import java.util.List;
@@ -64,7 +66,10 @@ final class Reports implements Executor {
         current = Thread.currentThread();
         try {
             Interrupts.runUserCode(report);
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
+            if (FatalErrors.isFatal(e)) {
+                throw e;
+            }
             failureLog.warn("a report to the application failed", e);
         }
     }
@@ -77,9 +82,9 @@ final class Reports implements Executor {
         loss(new Loss(peer.value(), List.of(), "no_session", ""));
     }
 
-    void queueFull(Envelope dropped) {
+    void queueFull(Envelope dropped, long maxBytes) {
         List<Long> groups = dropped.group() == Envelope.NO_GROUP ? List.of() : List.of(dropped.group());
-        String detail = "the send queue to the sidecar is full (" + (MessageQueues.MAX_BYTES >> 20) + " MiB)";
+        String detail = "the send queue to the sidecar is full (" + LogText.size(maxBytes) + ")";
         loss(new Loss(dropped.peer().value(), groups, DropReason.QUEUE_FULL.label(), detail));
     }
 

@@ -7,18 +7,21 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.callback.Handoff;
 import dev.rafthttp.internal.config.Capacities;
+import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.internal.queue.Dispatcher;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.IoThread;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Stages;
+import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +50,9 @@ final class SessionInbox implements Dispatcher.Handler {
 
     @GuardedBy("this") private boolean isClosed;
 
+    /** The size of the waiting proposals of all senders. Only the reading thread adds to it. */
+    private final AtomicLong proposalBytes = new AtomicLong();
+
     /** Accessed only by the reading thread. */
     private @Nullable CompletionStage<Void> mayRead;
 
@@ -64,9 +70,23 @@ final class SessionInbox implements Dispatcher.Handler {
         if (target == null) {
             return RaftCallback.ACCEPTED;
         }
-        // Like a selector, this thread submits the executor's task itself.
-        IoThread.runTurn(() -> mayRead = target.dispatch(envelope));
+        long bytes = proposalBytes(envelope);
+        long waiting = proposalBytes.getAndAdd(bytes);
+        if (bytes > 0 && waiting > 0 && waiting + bytes > context.limits().proposalBytes()) {
+            dropped(envelope, DropReason.BACKLOG_FULL);
+            return RaftCallback.ACCEPTED;
+        }
+        // Like a selector, this thread submits the executor's task itself. The handoff outlives the session, so
+        // reconnecting would not repair a failure there.
+        context.supervisor().run(() -> IoThread.runTurn(() -> mayRead = target.dispatch(envelope)));
         return Objects.requireNonNullElse(mayRead, RaftCallback.ACCEPTED);
+    }
+
+    /** Returns 0 for other messages. The proposals of groups are left to the budget, which isolates the groups. */
+    private static long proposalBytes(Envelope envelope) {
+        boolean isProposal =
+                envelope.group() == Envelope.NO_GROUP && envelope.message().getType() == MessageType.MsgProp;
+        return isProposal ? MessageSize.heapBytes(envelope.message()) : 0;
     }
 
     private synchronized @Nullable Dispatcher open(MemberId sender) {
@@ -81,6 +101,7 @@ final class SessionInbox implements Dispatcher.Handler {
 
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
+        proposalBytes.addAndGet(-proposalBytes(envelope));
         if (!isLive.getAsBoolean()) {
             return RaftCallback.ACCEPTED;
         }
@@ -107,6 +128,7 @@ final class SessionInbox implements Dispatcher.Handler {
 
     @Override
     public void dropped(Envelope envelope, DropReason reason) {
+        proposalBytes.addAndGet(-proposalBytes(envelope));
         if (reason == DropReason.BACKLOG_FULL) {
             context.deliveryLog().warn("dropped {}: Raft has not accepted the earlier ones", describe(envelope));
         }
@@ -137,10 +159,13 @@ final class SessionInbox implements Dispatcher.Handler {
 
     /** Drops the queued messages of a sender. */
     void discard(MemberId sender) {
-        Dispatcher dispatcher = dispatchers.remove(sender);
+        Dispatcher dispatcher = dispatchers.get(sender);
         if (dispatcher != null) {
-            context.memory().peerRemoved();
+            // Close it first. A later message would otherwise open new queues, and overtake those that still wait here.
             dispatcher.close();
+            if (dispatchers.remove(sender, dispatcher)) {
+                context.memory().peerRemoved();
+            }
         }
     }
 

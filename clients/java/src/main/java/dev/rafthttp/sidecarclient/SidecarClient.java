@@ -52,7 +52,6 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -104,8 +103,10 @@ public final class SidecarClient implements RaftTransport {
 
     private SidecarClient(Builder builder, RaftCallback callback) {
         Endpoint endpoint = new Endpoint(builder.address, builder.token, builder.tls);
+        Supervisor supervisor = new Supervisor(this::fail);
         ThreadFactory factory = task -> {
-            Thread thread = new Thread(() -> Interrupts.runAsOwner(task), "sidecar-client-" + builder.member);
+            Thread thread =
+                    new Thread(supervisor.wrap(() -> Interrupts.runAsOwner(task)), "sidecar-client-" + builder.member);
             thread.setDaemon(true);
             return thread;
         };
@@ -115,12 +116,12 @@ public final class SidecarClient implements RaftTransport {
         threads = new ThreadPoolExecutor(
                 0, Integer.MAX_VALUE, 10, SECONDS, new SynchronousQueue<>(), factory, afterClose);
         reportThread = new ThreadPoolExecutor(1, 1, 1, MILLISECONDS, new LinkedBlockingQueue<>(), factory);
-        MemoryBudget memory = MemoryBudget.ofProcess().newView();
+        MemoryBudget memory = builder.memory.received().newView();
         CallbackChain callbacks = new CallbackChain(
                 callback,
                 Optional.ofNullable(builder.callbackExecutor),
                 threads,
-                UnaryOperator.identity(),
+                supervisor::wrap,
                 memory.ledger(),
                 System::nanoTime);
         ScheduledExecutorService timer = new ScheduledThreadPoolExecutor(1, factory);
@@ -141,6 +142,8 @@ public final class SidecarClient implements RaftTransport {
                 callbacks,
                 peers,
                 memory,
+                builder.memory,
+                supervisor,
                 reports,
                 new RateLimitedLogger(SidecarClient.class),
                 threads,
@@ -168,7 +171,9 @@ public final class SidecarClient implements RaftTransport {
             }
             isStarted = true;
             long interval = CallbackChain.CHECK_INTERVAL.toNanos();
-            var unused = context.timer().scheduleWithFixedDelay(this::checkCallback, interval, interval, NANOSECONDS);
+            var unused = context.timer()
+                    .scheduleWithFixedDelay(
+                            context.supervisor().wrap(this::checkCallback), interval, interval, NANOSECONDS);
         }
         threads.execute(this::keepSession);
     }
@@ -380,6 +385,9 @@ public final class SidecarClient implements RaftTransport {
      * Returns a future that completes when the client stops permanently. It completes normally after {@link #close},
      * and fails with {@link WrongSidecarException} or {@link RemovedMemberException} if the node must stop. A removal
      * is also reported through {@link RaftCallback#reportRemoved}.
+     *
+     * <p>It fails with another {@link RaftTransportException} if the client cannot continue after an error, such as an
+     * {@link OutOfMemoryError}, which is then the cause. Restart the process, or build a new client.
      */
     public CompletableFuture<Void> stopped() {
         return stopped.copy();
@@ -399,6 +407,15 @@ public final class SidecarClient implements RaftTransport {
         }
     }
 
+    private void fail(RaftTransportException failure) {
+        try {
+            stop(failure);
+        } finally {
+            // The thread that reports the stop may have failed too.
+            stopped.completeExceptionally(failure);
+        }
+    }
+
     private void stop(@Nullable RaftTransportException failure) {
         ClientSession session;
         synchronized (lock) {
@@ -412,14 +429,16 @@ public final class SidecarClient implements RaftTransport {
         IllegalStateException cause = failure == null
                 ? new IllegalStateException("the sidecar client is closed")
                 : new IllegalStateException("the sidecar client has stopped: " + failure.getMessage(), failure);
-        if (session != null && session == connected) {
+        if (session != null && session == connected && failure == null) {
             session.close(cause);
         } else if (session != null) {
             session.end(cause);
         }
         peers.stop(cause);
-        if (failure != null) {
+        if (failure instanceof WrongSidecarException || failure instanceof RemovedMemberException) {
             LOG.error("the sidecar at {} rejected member {}: {}", url(), context.member(), failure.getMessage());
+        } else if (failure != null) {
+            LOG.error("stopped the sidecar client of member {}", context.member(), failure);
         }
         if (failure instanceof RemovedMemberException removed) {
             context.reports().toRaft(raft -> raft.removed(removed));
@@ -451,6 +470,7 @@ public final class SidecarClient implements RaftTransport {
         private Endpoint.@Nullable Credential<SSLContext> tls;
         private @Nullable SnapshotHandler snapshotHandler;
         private SidecarListener listener = new SidecarListener() {};
+        private MemoryLimits memory = MemoryLimits.DEFAULT;
         private boolean merges;
         private LongSupplier clock = new BootClock();
 
@@ -468,6 +488,23 @@ public final class SidecarClient implements RaftTransport {
          */
         public Builder callbackExecutor(Executor executor) {
             callbackExecutor = Objects.requireNonNull(executor, "executor");
+            return this;
+        }
+
+        /**
+         * Gives this client a memory budget of its own for all waiting messages. Each of the two send queues gets a
+         * quarter, up to 32 MiB, and received messages get the rest. A proposal or a group's message that has to wait
+         * and does not fit is dropped.
+         *
+         * <p>By default, each send queue holds 32 MiB, and so do the forwarded proposals that wait for the node. All
+         * received messages count toward the budget that the transports in this JVM share, which only stalled groups
+         * can fill: half the maximum heap size, or less for heaps below 128 MiB.
+         *
+         * @param bytes from 1 MiB to the size of that shared budget
+         * @throws IllegalArgumentException if {@code bytes} is out of range
+         */
+        public Builder maxMemoryBytes(long bytes) {
+            memory = MemoryLimits.of(MemoryBudget.checkSize(bytes));
             return this;
         }
 

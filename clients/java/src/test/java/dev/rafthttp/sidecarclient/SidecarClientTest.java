@@ -58,6 +58,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
@@ -68,6 +69,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -406,6 +408,61 @@ class SidecarClientTest {
         sidecar.write(ToNode.newBuilder()
                 .setLoss(dev.rafthttp.session.Loss.newBuilder().setReason("empty")));
         await().until(() -> !losses.isEmpty());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 32", "16, 8"})
+    void shouldLimitWaitingProposals(long maxMebibytes, int waitingMebibytes) throws Exception {
+        CompletableFuture<Void> leader = new CompletableFuture<>();
+        List<Long> processed = new CopyOnWriteArrayList<>();
+        client = (maxMebibytes == 0 ? builder() : builder().maxMemoryBytes(maxMebibytes << 20)).build(envelope -> {
+            processed.add(envelope.message().getIndex());
+            return envelope.message().getType() == MessageType.MsgProp ? leader : RaftCallback.ACCEPTED;
+        });
+        Wire sidecar = connect();
+        for (int i = 0; i < 50; i++) {
+            sidecar.deliver(withMebibyte(message(MessageType.MsgProp, 1)));
+        }
+        sidecar.deliver(message(MsgHeartbeat, 2));
+        await().until(() -> processed.contains(2L));
+
+        leader.complete(null);
+        await().until(() -> processed.size() > 4);
+        sidecar.deliver(withMebibyte(message(MessageType.MsgProp, 3)));
+
+        await().until(() -> processed.contains(3L));
+        assertThat(Collections.frequency(processed, 1L)).isBetween(waitingMebibytes / 2, waitingMebibytes + 1);
+    }
+
+    private static Message withMebibyte(Message message) {
+        return message.toBuilder()
+                .setContext(ByteString.copyFrom(new byte[1 << 20]))
+                .build();
+    }
+
+    @Test
+    @ExpectedErrors({"no heap", "stopped the sidecar client"})
+    void shouldFailStoppedWhenThreadEndsWithError() throws Exception {
+        AtomicBoolean isHeapFull = new AtomicBoolean();
+        OutOfMemoryError error = new OutOfMemoryError("no heap");
+        client = builder()
+                .clock(() -> {
+                    if (isHeapFull.getAndSet(false)) {
+                        throw error;
+                    }
+                    return 0;
+                })
+                .build(raft);
+        connect();
+
+        isHeapFull.set(true);
+
+        assertThat(client.stopped())
+                .failsWithin(TIMEOUT)
+                .withThrowableThat()
+                .havingRootCause()
+                .isSameAs(error);
+        assertThat(client.isConnected()).isFalse();
     }
 
     @Test

@@ -2,9 +2,9 @@ package dev.rafthttp.microraft;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.sidecarclient.SidecarClient;
-import dev.rafthttp.sidecarclient.WrongSidecarException;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ final class LinkOptions {
             RaftCallback callback,
             Consumer<JettyRaftTransport.Builder> transportDefaults,
             Runnable draining,
-            Consumer<WrongSidecarException> wrongSidecar) {}
+            Consumer<RaftTransportException> clientFailed) {}
 
     LinkOptions(ClusterId cluster, MemberEndpoint local, List<MemberEndpoint> members) {
         this.cluster = cluster;

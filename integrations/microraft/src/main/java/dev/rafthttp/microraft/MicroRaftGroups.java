@@ -323,7 +323,7 @@ public final class MicroRaftGroups implements AutoCloseable {
 
         /**
          * Sets the listener for the failures after which the member must be closed: {@link
-         * dev.rafthttp.RemovedMemberException} and {@link dev.rafthttp.sidecarclient.WrongSidecarException}. It is
+         * dev.rafthttp.RemovedMemberException} and those of {@link dev.rafthttp.sidecarclient.SidecarClient#stopped}. It is
          * called on a transport thread, and must not block.
          */
         public Builder onFailure(Consumer<RaftTransportException> failures) {

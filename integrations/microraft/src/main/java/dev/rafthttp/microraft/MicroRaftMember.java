@@ -65,7 +65,7 @@ public final class MicroRaftMember implements AutoCloseable {
                 callback,
                 options -> options.remotePolicy((remote, urls) -> peers.admits(remote)),
                 this::onDraining,
-                this::onWrongSidecar));
+                this::onClientFailed));
         executor = NodeExecutor.withOwnThread("microraft-" + id);
         try {
             RaftNodeReportListener reports = builder.listener;
@@ -140,7 +140,7 @@ public final class MicroRaftMember implements AutoCloseable {
         transferLeadership();
     }
 
-    private void onWrongSidecar(RaftTransportException cause) {
+    private void onClientFailed(RaftTransportException cause) {
         node.terminate();
         onFailure.accept(cause);
     }
@@ -238,7 +238,7 @@ public final class MicroRaftMember implements AutoCloseable {
 
         /**
          * Sets the listener for the failures after which the member must be closed: {@link
-         * dev.rafthttp.RemovedMemberException} and {@link dev.rafthttp.sidecarclient.WrongSidecarException}. It is
+         * dev.rafthttp.RemovedMemberException} and those of {@link dev.rafthttp.sidecarclient.SidecarClient#stopped}. It is
          * called on a transport thread, and must not block. The node has then begun to terminate.
          */
         public Builder onFailure(Consumer<RaftTransportException> failures) {

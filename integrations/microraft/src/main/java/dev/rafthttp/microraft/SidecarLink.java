@@ -2,11 +2,12 @@ package dev.rafthttp.microraft;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.sidecarclient.ClusterMember;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.sidecarclient.SidecarListener;
-import dev.rafthttp.sidecarclient.WrongSidecarException;
 import java.time.Duration;
 
 /** Connects a member to its peers through its sidecar. */
@@ -23,8 +24,11 @@ record SidecarLink(SidecarClient transport) implements ManagedLink {
                 })
                 .build(owner.callback());
         client.stopped().whenComplete((closed, failure) -> {
-            if (failure != null && Failures.cause(failure) instanceof WrongSidecarException wrong) {
-                owner.wrongSidecar().accept(wrong);
+            // A removal is reported through the callback.
+            if (failure != null
+                    && Failures.cause(failure) instanceof RaftTransportException cause
+                    && !(cause instanceof RemovedMemberException)) {
+                owner.clientFailed().accept(cause);
             }
         });
         return new SidecarLink(client);

@@ -32,6 +32,8 @@ public final class MemoryBudget {
     /** The maximum size of this JVM's heap. */
     public static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
 
+    private static final int MIN_BYTES = 1 << 20;
+
     /** etcd's message size limit. */
     private static final int MAX_MESSAGE_BYTES = 512 << 20;
 
@@ -157,6 +159,19 @@ public final class MemoryBudget {
      */
     private static long bytesFor(long heapBytes) {
         return Math.max(heapBytes / 8, Math.min(heapBytes / 2, (heapBytes - RESERVED_HEAP_BYTES) / 3 * 2));
+    }
+
+    /**
+     * Validates and returns the size of a budget that an application has chosen.
+     *
+     * @throws IllegalArgumentException if it is below 1 MiB, or above the size of {@link #ofProcess}
+     */
+    public static long checkSize(long bytes) {
+        if (bytes < MIN_BYTES || bytes > PROCESS.maxBytes) {
+            throw new IllegalArgumentException("memory budget must be between " + LogText.size(MIN_BYTES) + " and "
+                    + LogText.size(PROCESS.maxBytes) + " (the default for this heap size), but is " + bytes + " bytes");
+        }
+        return bytes;
     }
 
     /** Returns the budget that all transports in this JVM share by default. */
