@@ -1,4 +1,4 @@
-package dev.rafthttp.examples;
+package dev.rafthttp.system.contract;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 

@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests outbound streams in etcd's dialect. */
-class PullStreamTest {
+class StreamServletPullTest {
     private ReceivingMember member = member(builder -> builder.serverVersion(new ServerVersion(3, 4, 23)));
 
     private static ReceivingMember member(UnaryOperator<TestConfig> configured) {

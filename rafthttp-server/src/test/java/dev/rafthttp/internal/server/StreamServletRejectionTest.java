@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the status, body and precedence of every stream rejection. */
-class StreamRejectionTest {
+class StreamServletRejectionTest {
     private static final String PATH = Protocol.PUSH_MESSAGE_PATH;
     private static final byte[] NO_BODY = {};
 

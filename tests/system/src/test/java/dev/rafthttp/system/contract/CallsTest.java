@@ -1,4 +1,4 @@
-package dev.rafthttp.examples;
+package dev.rafthttp.system.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -100,7 +100,7 @@ class CallsTest {
     @Test
     void shouldBePrintedInGuideAsTested() throws IOException {
         String source =
-                Files.readString(Checkout.resolve("rafthttp-server/src/test/java/dev/rafthttp/examples/Calls.java"));
+                Files.readString(Checkout.resolve("tests/system/src/test/java/dev/rafthttp/system/contract/Calls.java"));
 
         assertThat(Checkout.resolve("docs/guides/message-formats.md"))
                 .content()

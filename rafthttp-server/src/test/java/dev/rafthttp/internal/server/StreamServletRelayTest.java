@@ -34,7 +34,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests stream requests that a coupler accepts or rejects asynchronously. */
-class CoupledStreamTest {
+class StreamServletRelayTest {
     private final Coupler coupler = new Coupler();
     private final ReceivingMember member =
             new ReceivingMember(ReceivingMember.ID, ReceivingMember.PEER, Dialect.ETCD, coupler, builder -> builder);

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests decoder errors for invalid input, fed both all at once and byte by byte. */
-class BadInputTest {
+/** Tests invalid input, fed both all at once and byte by byte. Also covers {@link MessageDecoder}. */
+class MsgAppV2DecoderErrorTest {
     private static final int LIMIT = 1000;
     private static final FrameLimits LIMITS = new FrameLimits(LIMIT);
 

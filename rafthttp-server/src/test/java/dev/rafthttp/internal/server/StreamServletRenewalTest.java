@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests standby streams, and the responses to proxied streams. */
-class StreamRenewalTest {
+class StreamServletRenewalTest {
     private final ReceivingMember member = new ReceivingMember();
     private final Frames frames = new Frames(StreamType.MESSAGE);
 

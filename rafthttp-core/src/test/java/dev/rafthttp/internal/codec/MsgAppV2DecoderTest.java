@@ -12,8 +12,11 @@ import java.util.TreeSet;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Splits captured streams at arbitrary offsets. Each message must be delivered exactly when its last byte arrives. */
-class CutStreamTest {
+/**
+ * Splits captured streams at arbitrary offsets. Each message must be delivered exactly when its last byte arrives. Also
+ * covers {@link MessageDecoder}, which shares that code.
+ */
+class MsgAppV2DecoderTest {
     private static final String STREAMS = "dev.rafthttp.internal.codec.GoldenCapture#streams";
     private static final String SHORT_STREAMS = "dev.rafthttp.internal.codec.GoldenCapture#shortStreams";
     private static final int RANDOM_RUNS = 50;

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the content and timing of acknowledgements on push streams. */
-class AcknowledgementTest {
+class StreamServletAcknowledgementTest {
     /** Longer than any test, which effectively disables timer-driven acknowledgements. */
     private static final Duration NEVER = Duration.ofMinutes(10);
 

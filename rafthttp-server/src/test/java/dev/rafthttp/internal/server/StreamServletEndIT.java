@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the conditions under which the receiver closes a push stream. */
-class StreamEndIT {
+class StreamServletEndIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
     private static final UnaryOperator<TestConfig> QUICK = builder -> builder.streamTimeout(TIMEOUT)
             .linkHeartbeatInterval(Duration.ofMillis(50))

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests opening, reading and ending push streams. */
-class PushStreamTest {
+class StreamServletTest {
     private ReceivingMember member;
 
     @BeforeEach
