@@ -61,9 +61,13 @@ public interface RelayHooks {
         return Optional.empty();
     }
 
-    /** Called when a peer requests a stream, after the transport has validated the request. */
-    default void requested(MemberId peer, StreamType type, Direction direction, StreamRequest request) {
-        request.accept();
+    /**
+     * Offers a peer's validated request for a stream.
+     *
+     * @return whether the relay will accept or reject the request. Otherwise the transport accepts it at once
+     */
+    default boolean intercept(MemberId peer, StreamType type, Direction direction, StreamRequest request) {
+        return false;
     }
 
     /**

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.Direction;
-import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.config.RelayHooks.StreamRequest;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.events.InternalEvent;
@@ -48,8 +48,18 @@ final class StreamServlet extends HttpServlet {
         this.certificates = certificates;
     }
 
+    /**
+     * WIRE: a {@code GET} takes the same steps as a {@code POST}, and {@link Admission} rejects any other method as etcd
+     * does, so the default responses of {@link HttpServlet} do not apply.
+     */
     @Override
     protected void service(HttpServletRequest request, HttpServletResponse response) {
+        doPost(request, response);
+    }
+
+    /** Admits the request, negotiates the extensions, and accepts the stream. Returns while the request stays open. */
+    @Override
+    protected void doPost(HttpServletRequest request, HttpServletResponse response) {
         setCommonHeaders(response);
         HostServer.preventCompression(request, response);
         try {
@@ -57,7 +67,7 @@ final class StreamServlet extends HttpServlet {
             if (admitted instanceof NewStream stream) {
                 Extensions extensions = negotiate(stream, request);
                 admission.recordSource(stream, request);
-                attach(stream, extensions, request);
+                accept(stream, extensions, request);
             } else if (admitted instanceof NextBatch batch) {
                 receive(batch, request, response);
             }
@@ -83,23 +93,30 @@ final class StreamServlet extends HttpServlet {
         return extensions;
     }
 
-    /** Attaches the stream to its lane when the application's hooks accept it, which by default is immediately. */
-    private void attach(NewStream stream, Extensions extensions, HttpServletRequest request) {
+    /** Responds with 200, and attaches the stream to its lane of the peer. */
+    private void accept(NewStream stream, Extensions extensions, HttpServletRequest request) {
         var pending = new ServletStreamRequest(environment, rejections, certificates, stream, request);
-        if (isRenewal(stream, extensions)) {
-            pending.accept();
-            return;
-        }
-        MemberId peer = stream.peer().id();
         try {
-            environment.hooks().requested(peer, stream.type(), stream.direction(), pending);
+            if (!offerToRelay(stream, extensions, pending)) {
+                pending.accept();
+            }
         } catch (RuntimeException | Error e) {
-            LOG.error("failed to open {} stream for peer {}", stream.type().label(), peer, e);
+            LOG.error(
+                    "failed to open {} stream for peer {}",
+                    stream.type().label(),
+                    stream.peer().id(),
+                    e);
             pending.reject(CustomResponse.abort(e));
         }
     }
 
-    /** Returns whether the stream continues one that the hooks have already accepted. */
+    /** Returns whether a relay takes over, because it accepts a stream only once its member is ready for that. */
+    private boolean offerToRelay(NewStream stream, Extensions extensions, StreamRequest pending) {
+        return !isRenewal(stream, extensions)
+                && environment.hooks().intercept(stream.peer().id(), stream.type(), stream.direction(), pending);
+    }
+
+    /** Returns whether the stream continues one that has already been accepted. */
     private static boolean isRenewal(NewStream stream, Extensions extensions) {
         return stream.direction() == Direction.INBOUND
                 && extensions.isStandby()

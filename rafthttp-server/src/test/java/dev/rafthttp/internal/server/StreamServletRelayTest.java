@@ -55,9 +55,10 @@ class StreamServletRelayTest {
         }
 
         @Override
-        public void requested(MemberId peer, StreamType type, Direction direction, StreamRequest request) {
+        public boolean intercept(MemberId peer, StreamType type, Direction direction, StreamRequest request) {
             events.add("requested " + type.label() + " " + direction);
             requests.add(request);
+            return true;
         }
 
         @Override

@@ -305,7 +305,7 @@ final class Couplings {
         }
 
         @Override
-        public void requested(MemberId peer, StreamType type, Direction direction, StreamRequest request) {
+        public boolean intercept(MemberId peer, StreamType type, Direction direction, StreamRequest request) {
             if (isDialed(peer, direction)) {
                 request.reject(ErrorResponses.forStream(new PeerUnreachableException(
                         "cannot accept stream from member " + peer + ": the request uses the wrong dialect")));
@@ -317,6 +317,7 @@ final class Couplings {
                         .orElseGet(() -> new PeerUnreachableException("no reader is waiting for " + link));
                 getOrCreate(link).onSourceOffered(request, rejection);
             }
+            return true;
         }
 
         /**

@@ -126,8 +126,8 @@ class CouplingsTest {
                 throw cause;
             }
         };
-        ofB.requested(Relays.A, StreamType.MSGAPP, Direction.OUTBOUND, request);
-        ofA.requested(Relays.B, StreamType.MSGAPP, Direction.INBOUND, request);
+        ofB.intercept(Relays.A, StreamType.MSGAPP, Direction.OUTBOUND, request);
+        ofA.intercept(Relays.B, StreamType.MSGAPP, Direction.INBOUND, request);
         ofA.forPeer(Relays.B).onEvent(new PeerEvent.StreamOpened(StreamType.MSGAPP, Direction.INBOUND));
 
         CompletionStage<Void> readable = ofA.whenReadable(Relays.B, StreamType.MSGAPP);
@@ -174,8 +174,8 @@ class CouplingsTest {
 
     @Test
     void shouldRejectStreamRequestInWrongDialect() {
-        couplings.of(Relays.B, NO_POSTS).requested(Relays.A, StreamType.MESSAGE, Direction.INBOUND, rejected);
-        ofA.requested(Relays.B, StreamType.MESSAGE, Direction.OUTBOUND, rejected);
+        couplings.of(Relays.B, NO_POSTS).intercept(Relays.A, StreamType.MESSAGE, Direction.INBOUND, rejected);
+        ofA.intercept(Relays.B, StreamType.MESSAGE, Direction.OUTBOUND, rejected);
 
         assertThat(rejections).hasSize(2).allMatch(rejection -> rejection.contains("wrong dialect"));
     }
@@ -186,10 +186,10 @@ class CouplingsTest {
         RemovedMemberException removal = new RemovedMemberException(Relays.A, "b was removed");
 
         localMember.onEvent(new PeerEvent.DialFailed(StreamType.MESSAGE, removal, false));
-        ofA.requested(Relays.B, StreamType.MESSAGE, Direction.INBOUND, rejected);
+        ofA.intercept(Relays.B, StreamType.MESSAGE, Direction.INBOUND, rejected);
         localMember.onEvent(new PeerEvent.DialFailed(StreamType.MESSAGE, removal, false));
         scheduler.advance(Duration.ofSeconds(5));
-        ofA.requested(Relays.B, StreamType.MESSAGE, Direction.INBOUND, rejected);
+        ofA.intercept(Relays.B, StreamType.MESSAGE, Direction.INBOUND, rejected);
 
         assertThat(rejections).containsExactly("b was removed", "no reader is waiting for b → a (message)");
     }
@@ -215,7 +215,7 @@ class CouplingsTest {
 
     @Test
     void shouldRespondToRequestReceivedBeforePeerIsAdded() {
-        couplings.of(Relays.B, NO_POSTS).requested(Relays.A, StreamType.MESSAGE, Direction.OUTBOUND, rejected);
+        couplings.of(Relays.B, NO_POSTS).intercept(Relays.A, StreamType.MESSAGE, Direction.OUTBOUND, rejected);
 
         couplings.forget(Relays.A);
 
