@@ -305,7 +305,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
 
     @Override
     public PeerControl peers() {
-        return manager;
+        return manager.control();
     }
 
     @Override

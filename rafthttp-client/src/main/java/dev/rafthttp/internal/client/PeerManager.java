@@ -7,11 +7,9 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.StreamType;
 import dev.rafthttp.TlsStatus;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.internal.config.TransportConfig;
@@ -42,14 +40,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The outbound half of a transport. It owns the HTTP client and the {@linkplain PeerTable table of peers}, and passes
@@ -62,13 +56,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe. Looking up a peer takes no lock.
  */
-public final class PeerManager implements PeerControl {
+public final class PeerManager {
     private final TransportRuntime runtime;
     private final PeerEnvironment environment;
     private final TransportConfig config;
     private final PeerHttpClient http;
     private final SnapshotRateLimiter snapshotRateLimiter;
     private final PeerTable peers;
+    private final PeerControl control;
     private final RateLimitedLogger unknownPeerLog;
     private final AtomicBoolean closing = new AtomicBoolean();
 
@@ -80,6 +75,7 @@ public final class PeerManager implements PeerControl {
         http = new PeerHttpClient(runtime);
         snapshotRateLimiter = new SnapshotRateLimiter(config, environment.scheduler());
         peers = new PeerTable(environment, http, snapshotRateLimiter);
+        control = new PeerController(this, peers);
         unknownPeerLog = new RateLimitedLogger(PeerManager.class, environment.scheduler()::nanoTime);
         runtime.tls().ifPresent(files -> files.watch(now -> peers.renewStreams(files.files())));
     }
@@ -87,6 +83,11 @@ public final class PeerManager implements PeerControl {
     /** Returns the view of the peers that the server needs to admit their requests. */
     public PeerRegistry registry() {
         return peers;
+    }
+
+    /** Returns the additional operations for the sidecar and the relay. */
+    public PeerControl control() {
+        return control;
     }
 
     /** Returns the addresses of the peers' URLs, as far as they have been resolved. Does not block. */
@@ -139,8 +140,7 @@ public final class PeerManager implements PeerControl {
                 : Envelope.of(message);
     }
 
-    @Override
-    public void enqueue(Envelope envelope) {
+    void enqueue(Envelope envelope) {
         PeerConnections to = peers.get(envelope.peer());
         if (to == null) {
             droppedForUnknown(envelope);
@@ -149,8 +149,7 @@ public final class PeerManager implements PeerControl {
         }
     }
 
-    @Override
-    public void flush(Envelope envelope) {
+    void flush(Envelope envelope) {
         PeerConnections to = peers.get(envelope.peer());
         if (to != null) {
             to.peer().flush(envelope);
@@ -166,23 +165,11 @@ public final class PeerManager implements PeerControl {
         }
     }
 
-    @Override
-    public CompletionStage<Void> sendWithBackpressure(Envelope envelope) {
-        PeerConnections to = peers.get(envelope.peer());
-        if (to != null) {
-            return to.recipient().sendWithBackpressure(envelope);
-        }
-        droppedForUnknown(envelope);
-        return RaftCallback.ACCEPTED;
-    }
-
     public CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {
         return sendSnapshot(snapshot, data, false, () -> {}).thenAccept(sent -> {});
     }
 
-    @Override
-    public CompletionStage<Boolean> sendSnapshot(
-            Envelope snapshot, SnapshotSource data, boolean inline, Runnable onWaiting) {
+    CompletionStage<Boolean> sendSnapshot(Envelope snapshot, SnapshotSource data, boolean inline, Runnable onWaiting) {
         Message message = snapshot.message();
         if (message.getType() != MessageType.MsgSnap) {
             throw new IllegalArgumentException(
@@ -205,7 +192,7 @@ public final class PeerManager implements PeerControl {
         return snapshotRateLimiter.rate();
     }
 
-    private void droppedForUnknown(Envelope envelope) {
+    void droppedForUnknown(Envelope envelope) {
         MemberId to = envelope.peer();
         MessageType type = envelope.message().getType();
         Lane lane = envelope.group() == Envelope.NO_GROUP ? Lane.of(type) : Lane.inGroup(type);
@@ -235,12 +222,7 @@ public final class PeerManager implements PeerControl {
     }
 
     public void setPeers(Map<MemberId, List<URI>> members) {
-        setPeers(members, id -> peers.find(id).map(Peer::dialect).orElse(config.peerDialect()));
-    }
-
-    @Override
-    public void setPeers(Map<MemberId, List<URI>> members, Function<MemberId, Dialect> dialects) {
-        peers.set(members, dialects);
+        peers.set(members, id -> peers.find(id).map(Peer::dialect).orElse(config.peerDialect()));
     }
 
     public void addPeer(MemberId id, List<URI> urls) {
@@ -297,71 +279,8 @@ public final class PeerManager implements PeerControl {
         return threads;
     }
 
-    @Override
-    public void replaceNode(@Nullable RaftCallback next) {
-        peers.replaceNode(next);
-    }
-
-    @Override
-    public BooleanSupplier watchQueue(Envelope envelope) {
-        PeerConnections to = peers.get(envelope.peer());
-        return to == null ? () -> false : to.recipient().watchQueue(envelope);
-    }
-
-    @Override
-    public boolean isRemote(MemberId member) {
-        return peers.find(member).filter(Peer::isRemote).isPresent();
-    }
-
-    @Override
-    public void reportBacklogFull(Envelope received) {
-        PeerConnections from = peers.get(received.peer());
-        if (from != null) {
-            from.peer().streams().backlogFull(received);
-        }
-    }
-
-    @Override
-    public CompletionStage<Void> post(Envelope envelope, Runnable writing) {
-        PeerConnections connections = peers.get(envelope.peer());
-        return connections == null
-                ? CompletableFuture.failedStage(
-                        new PeerUnreachableException("member " + envelope.peer() + " is not a peer"))
-                : connections.post(envelope.message(), writing);
-    }
-
-    @Override
-    public boolean dial(MemberId id, StreamType type) {
-        PeerConnections connections = peers.get(id);
-        if (connections == null || connections.peer().isRemote() || !peers.isRunning()) {
-            return false;
-        }
-        connections.dialers().dial(type);
-        return true;
-    }
-
-    @Override
-    public void closeStream(MemberId id, StreamType type, Direction direction, Throwable cause) {
-        PeerConnections connections = peers.get(id);
-        if (connections == null) {
-            return;
-        }
-        boolean dialedLocally = (connections.peer().dialect() == Dialect.PUSH) == (direction == Direction.OUTBOUND);
-        if (dialedLocally) {
-            connections.dialers().abandon(type, cause);
-        } else {
-            connections.peer().streams().closeStream(type, direction, cause);
-        }
-    }
-
-    @Override
-    public void checkListener(List<URI> listen, List<URI> advertised) {
+    void checkListener(List<URI> listen, List<URI> advertised) {
         http.jetty().onDial(new LoopbackCheck(config.memberId(), listen, advertised, runtime.threads()));
-    }
-
-    @Override
-    public Optional<PeerUnreachableException> outage(MemberId id) {
-        return peers.find(id).flatMap(peer -> peer.health().outage());
     }
 
     /** Records that the transport is closing. Returns false if it already was. Never blocks. */

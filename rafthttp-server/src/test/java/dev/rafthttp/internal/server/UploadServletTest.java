@@ -9,7 +9,7 @@ import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestSnapshots;
 import dev.rafthttp.internal.access.Internals;
-import dev.rafthttp.internal.client.PeerManager;
+import dev.rafthttp.internal.client.PeerController;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -69,8 +69,8 @@ class UploadServletTest {
     }
 
     private Peer peer(MemberId id) {
-        var manager = (PeerManager) Internals.of(member).peers();
-        return manager.registry().find(id).orElseThrow();
+        var peers = (PeerController) Internals.of(member).peers();
+        return peers.registry().find(id).orElseThrow();
     }
 
     private @Nullable String offer() throws IOException {
