@@ -16,8 +16,8 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.junit.jupiter.api.Test;
 
 /**
- * Reproduces a Jetty bug with nothing but Jetty and JUnit, so that it can be sent upstream. The test times out once the
- * bug is fixed.
+ * Reproduces the Jetty bug that {@link MalformedRequestGuard} works around, and times out once it is fixed. The
+ * standalone copy in {@code tests/findings} is for sending upstream.
  *
  * <p>After a parse error, {@code HttpConnection} submits the error response to the pool from within {@code onFillable}.
  * When the response completes, {@code onFillable} runs again, even if the first call has not returned. The second call
