@@ -90,7 +90,7 @@ final class NodeCallback implements RaftCallback, TransportListener {
 
     @Override
     public void reportRemoved(RemovedMemberException cause) {
-        String description = events.removed(cause);
+        String description = events.removed(cause) + "; this sidecar rejects every node until it is restarted";
         // Ending the session calls the transport, which a non-blocking callback must not do.
         executor.execute(() -> node.get().attachment.reject(Goodbye.Reason.REASON_REMOVED, description));
     }

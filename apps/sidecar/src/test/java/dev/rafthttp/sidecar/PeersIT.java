@@ -191,7 +191,8 @@ class PeersIT extends SidecarPair {
         Goodbye goodbye = receiver().goodbye();
         assertThat(goodbye.getReason()).isEqualTo(Goodbye.Reason.REASON_REMOVED);
         assertThat(goodbye.getDetail()).contains("bert", "anna");
-        assertThatThrownBy(() -> attach(optionsOfB())).hasMessageContaining("REASON_REMOVED");
+        assertThatThrownBy(() -> attach(optionsOfB()))
+                .hasMessageContainingAll("REASON_REMOVED", "until it is restarted");
         assertThat(status(nodeA).get("removedMembers")).hasToString("[\"b\"]");
     }
 

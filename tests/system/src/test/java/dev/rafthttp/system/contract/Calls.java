@@ -9,7 +9,6 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
@@ -34,11 +33,11 @@ final class Calls implements RaftCallback {
 
     Calls(
             MemberId local,
-            JettyRaftTransport.Builder builder,
+            Function<RaftCallback, RaftTransport> build,
             Function<ByteString, CompletionStage<ByteString>> handler) {
         this.local = local;
         this.handler = handler;
-        this.transport = builder.build(this);
+        this.transport = build.apply(this);
     }
 
     CompletableFuture<ByteString> call(MemberId peer, ByteString request, boolean hasEntries, Duration timeout) {

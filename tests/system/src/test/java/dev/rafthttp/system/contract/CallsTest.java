@@ -4,27 +4,40 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.sidecarclient.SidecarClient;
+import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Timeouts;
-import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
+@ParameterizedClass
+@EnumSource(Form.class)
 class CallsTest {
     private static final MemberId A = MemberId.fromServerId("node-a:8081");
     private static final MemberId B = MemberId.fromServerId("node-b:8081");
@@ -34,33 +47,50 @@ class CallsTest {
     /** For each request that B has received, the action that replies with its text in upper case. */
     private final BlockingQueue<Runnable> replies = new LinkedBlockingQueue<>();
 
-    private final Calls a = new Calls(A, member(A), CompletableFuture::completedStage);
-    private final Calls b = new Calls(B, member(B), request -> {
-        CompletableFuture<ByteString> reply = new CompletableFuture<>();
-        replies.add(() ->
-                reply.complete(ByteString.copyFromUtf8(request.toStringUtf8().toUpperCase(Locale.ROOT))));
-        return reply;
-    });
+    private final Map<MemberId, List<URI>> members = Map.of(A, List.of(FreeUrls.next()), B, List.of(FreeUrls.next()));
+    private final Deque<AutoCloseable> running = new ArrayDeque<>();
+    private Calls a;
+    private Calls b;
 
-    private JettyRaftTransport.Builder member(MemberId id) {
-        return JettyRaftTransport.builder(id, new ClusterId(1))
-                .unreachableTimeout(Timeouts.LONG)
-                .callbackExecutor(raftThreads)
-                .listen("127.0.0.1", 0);
-    }
+    @Parameter
+    private Form form;
+
+    @TempDir
+    private Path directory;
 
     @BeforeEach
-    void connect() {
-        a.transport.start();
-        b.transport.start();
-        a.transport.setPeers(Map.of(B, ((JettyRaftTransport) b.transport).urls()));
-        b.transport.setPeers(Map.of(A, ((JettyRaftTransport) a.transport).urls()));
+    void connect() throws InterruptedException {
+        a = start(A, CompletableFuture::completedStage);
+        b = start(B, request -> {
+            CompletableFuture<ByteString> reply = new CompletableFuture<>();
+            replies.add(() -> reply.complete(
+                    ByteString.copyFromUtf8(request.toStringUtf8().toUpperCase(Locale.ROOT))));
+            return reply;
+        });
+        // Both are running by now, so no dial fails, and no report of that fails a call.
+        a.transport.setPeers(members);
+        b.transport.setPeers(members);
+    }
+
+    private Calls start(MemberId id, Function<ByteString, CompletionStage<ByteString>> handler)
+            throws InterruptedException {
+        Form.Host host = form.host(id, members.get(id).get(0), directory.resolve("sidecar-" + id));
+        running.push(host.sidecar());
+        FileSnapshotStore snapshots = new FileSnapshotStore(directory.resolve("node-" + id));
+        Calls calls = new Calls(id, callback -> host.transports().build(callback, raftThreads, snapshots), handler);
+        running.push(calls.transport);
+        calls.transport.start();
+        if (calls.transport instanceof SidecarClient client) {
+            assertThat(client.awaitConnected(Timeouts.LONG)).isTrue();
+        }
+        return calls;
     }
 
     @AfterEach
-    void close() {
-        a.transport.close();
-        b.transport.close();
+    void close() throws Exception {
+        for (AutoCloseable each : running) {
+            each.close();
+        }
         raftThreads.shutdown();
     }
 
@@ -99,8 +129,8 @@ class CallsTest {
 
     @Test
     void shouldBePrintedInGuideAsTested() throws IOException {
-        String source =
-                Files.readString(Checkout.resolve("tests/system/src/test/java/dev/rafthttp/system/contract/Calls.java"));
+        String source = Files.readString(
+                Checkout.resolve("tests/system/src/test/java/dev/rafthttp/system/contract/Calls.java"));
 
         assertThat(Checkout.resolve("docs/guides/message-formats.md"))
                 .content()

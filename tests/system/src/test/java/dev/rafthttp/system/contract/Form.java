@@ -1,6 +1,7 @@
 package dev.rafthttp.system.contract;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.ApiSettings;
@@ -10,6 +11,7 @@ import dev.rafthttp.sidecar.Sidecar;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecarclient.SidecarClient;
+import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.transport.JettyRaftTransport;
@@ -18,7 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
+import java.util.concurrent.Executor;
 
 /** The only code that differs between a node that embeds the library and one behind a sidecar. */
 enum Form {
@@ -26,13 +28,13 @@ enum Form {
         @Override
         Host host(MemberId id, URI url, Path directory) {
             return new Host(
-                    node -> JettyRaftTransport.builder(id, Sidecars.CLUSTER)
+                    (callback, thread, snapshots) -> JettyRaftTransport.builder(id, Sidecars.CLUSTER)
                             .listen(url.getHost(), url.getPort())
                             .groups(true)
                             .unreachableTimeout(Timeouts.LONG)
-                            .callbackExecutor(node.thread)
-                            .snapshotReceiver(node.snapshots)
-                            .build(node),
+                            .callbackExecutor(thread)
+                            .snapshotReceiver(snapshots)
+                            .build(callback),
                     () -> {});
         }
     },
@@ -50,16 +52,20 @@ enum Form {
             Sidecar sidecar = new Sidecar(options, Instruments.of(Optional.of(id)), System::nanoTime);
             sidecar.start();
             return new Host(
-                    node -> SidecarClient.builder(address, id, Sidecars.CLUSTER)
-                            .callbackExecutor(node.thread)
-                            .snapshotReceiver(node.snapshots)
-                            .build(node),
+                    (callback, thread, snapshots) -> SidecarClient.builder(address, id, Sidecars.CLUSTER)
+                            .callbackExecutor(thread)
+                            .snapshotReceiver(snapshots)
+                            .build(callback),
                     sidecar);
         }
     };
 
+    interface Factory {
+        RaftTransport build(RaftCallback callback, Executor thread, SnapshotReceiver snapshots);
+    }
+
     /** Where the nodes of one member run, one after the other. */
-    record Host(Function<Node, RaftTransport> transports, AutoCloseable sidecar) {}
+    record Host(Factory transports, AutoCloseable sidecar) {}
 
     /** @param url the member's peer URL */
     abstract Host host(MemberId id, URI url, Path directory);

@@ -51,7 +51,7 @@ final class Node implements RaftCallback {
         this.id = id;
         this.thread = thread;
         snapshots = new FileSnapshotStore(directory);
-        transport = host.transports().apply(this);
+        transport = host.transports().build(this, thread, snapshots);
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // There is one writer.
