@@ -2,17 +2,22 @@ package dev.rafthttp.browser;
 
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.BrowserType;
+import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Playwright;
+import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.ColorScheme;
 import dev.rafthttp.testkit.Command;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.function.Executable;
 
 /**
  * A headless Chromium tab driven by Playwright. Uses {@code chromium} and {@code node} from the PATH, so nothing is
@@ -68,6 +73,33 @@ final class Chromium implements AutoCloseable {
         page.setViewportSize(width, 900);
         page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(scheme));
         page.navigate(url.toString());
+    }
+
+    /**
+     * Opens a dashboard that takes exactly two samples of the metrics, before and after some traffic. By the page's
+     * clock they are ten seconds apart, so each rate must be a tenth of the count.
+     */
+    void sampleTenSeconds(URI dashboard, Executable traffic) throws Throwable {
+        Deque<Route> held = new ArrayDeque<>();
+        Runnable awaitRequest = () -> page.waitForCondition(() -> !held.isEmpty());
+        long start = System.currentTimeMillis();
+        page.route("**/metrics", held::add);
+        // A request that is held back must not time out.
+        page.addInitScript("AbortSignal.timeout = () => new AbortController().signal");
+        page.clock().setFixedTime(start);
+        open(dashboard, 1280, ColorScheme.LIGHT);
+        awaitRequest.run();
+        held.remove().resume();
+        awaitRequest.run();
+
+        traffic.execute();
+        page.clock().setFixedTime(start + 10_000);
+        held.remove().resume();
+    }
+
+    /** Returns the cells of a table's column, from top to bottom. */
+    Locator column(String table, String title) {
+        return page.locator(table + " [data-title='" + title + "']");
     }
 
     /** Returns the content width in pixels, which exceeds the viewport if the page scrolls horizontally. */

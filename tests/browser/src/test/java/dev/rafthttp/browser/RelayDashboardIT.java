@@ -8,6 +8,7 @@ import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.ColorScheme;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.raftpb.Message;
@@ -19,12 +20,14 @@ import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.URI;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -38,6 +41,7 @@ class RelayDashboardIT {
 
     private final Map<MemberId, URI> frontends = new TreeMap<>();
     private final Map<MemberId, JettyRaftTransport> members = new TreeMap<>();
+    private final RecordingCallback raft = new RecordingCallback();
     private RelayOptions options;
     private Relay relay;
     private Chromium browser;
@@ -71,7 +75,7 @@ class RelayDashboardIT {
                 .advertisedUrls(List.of(frontends.get(id)))
                 .peerDialect(Dialect.ETCD)
                 .listen("127.0.0.1", 0)
-                .build(new RecordingCallback());
+                .build(raft);
         frontends.forEach((other, frontend) -> {
             if (!other.equals(id)) {
                 transport.addPeer(other, List.of(frontend));
@@ -198,6 +202,39 @@ class RelayDashboardIT {
             lagging.run();
             send(Relays.C, Relays.A, MessageType.MsgAppResp, 7, 1_500);
         });
+    }
+
+    @Test
+    void shouldShowRatesAndCountsOfKnownTraffic() throws Throwable {
+        start(Relays.A, Relays.C);
+        await().atMost(Chromium.TIMEOUT)
+                .until(() -> members.values().stream()
+                        .map(member -> member.status().peers().get(0).lanes())
+                        .allMatch(lanes -> lanes.get(Lane.MSGAPP).attached()
+                                && lanes.get(Lane.MESSAGE).attached()));
+        // Its term has the wrong wire type. Like a fault rule, the relay drops it before it reaches a lane.
+        Message malformed =
+                heartbeatToC().toBuilder().mergeFrom(new byte[] {0x22, 0}).build();
+
+        browser.sampleTenSeconds(options.api().listen().resolve("/"), () -> {
+            members.get(Relays.A).send(Collections.nCopies(7, malformed));
+            members.get(Relays.A).send(Collections.nCopies(400, heartbeatToC()));
+            IntStream.range(0, 200).forEach(index -> send(Relays.A, Relays.C, MessageType.MsgApp, 1, index));
+            IntStream.range(0, 300).forEach(index -> send(Relays.C, Relays.A, MessageType.MsgHeartbeatResp, 1, 0));
+            await().atMost(Chromium.TIMEOUT).until(() -> raft.processed().size() == 900);
+        });
+
+        assertThat(visible("#numbers")).hasText("90 messages/s · 0 queued · 7 dropped since startup");
+        assertThat(browser.column("#links", "Messages/s")).hasText(new String[] {"60", "30"});
+        assertThat(browser.column("#links", "Queued")).hasText(new String[] {"0", "0"});
+        assertThat(browser.column("#links", "In doubt")).hasText(new String[] {"0", "0"});
+        assertThat(browser.column("#links", "Dropped")).hasText(new String[] {"7", "0"});
+        assertThat(page.locator("#drawing .edge text")).hasText(new String[] {"60/s", "30/s"});
+        visible("#links [href='#a-c']").click();
+        assertThat(browser.column("#lanes", "Sent")).hasText(new String[] {"200", "400", "0"});
+        assertThat(browser.column("#lanes", "Dropped")).hasText(new String[] {"0", "malformed 7", "0"});
+        assertThat(visible("#charts figure").locator("li").allTextContents())
+                .containsExactlyInAnyOrder("MsgApp20", "MsgHeartbeat40");
     }
 
     private static long sumOfDropped(String text) {

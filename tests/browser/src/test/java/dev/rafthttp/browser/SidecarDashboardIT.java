@@ -4,7 +4,6 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.google.gson.JsonObject;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.AriaRole;
@@ -28,6 +27,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -95,19 +95,6 @@ class SidecarDashboardIT extends SidecarFixture {
         return LongStream.rangeClosed(1, count).mapToObj(Sidecars::message).toArray(Message[]::new);
     }
 
-    private double metric(String series) throws Exception {
-        return Pattern.compile("^" + Pattern.quote(series) + " (\\S+)$", Pattern.MULTILINE)
-                .matcher(get(nodeA.resolve("/metrics")).body())
-                .results()
-                .mapToDouble(found -> Double.parseDouble(found.group(1)))
-                .findFirst()
-                .orElseThrow();
-    }
-
-    private Locator laneCell(String title) {
-        return visible("#lanes tr[data-key=message] [data-title='" + title + "']");
-    }
-
     private Locator named(AriaRole role, String name) {
         return page.getByRole(role, new Page.GetByRoleOptions().setName(name).setExact(true));
     }
@@ -117,33 +104,37 @@ class SidecarDashboardIT extends SidecarFixture {
     }
 
     @Test
-    void shouldShowCountersFromStatusAndMetrics() throws Exception {
+    void shouldShowRatesAndCountsOfKnownTraffic() throws Throwable {
         TestNode a = startWithNode(optionsOfA());
-        startB();
+        TestNode b = startWithNode(optionsOfB());
         awaitStreams();
-        open(1280, ColorScheme.LIGHT);
-        a.send(messages(1_234));
+        awaitStreams(nodeB);
+        Envelope append = inGroup(1, Sidecars.B, MessageType.MsgApp, 1);
+        Envelope response = inGroup(1, Sidecars.A, MessageType.MsgHeartbeatResp, 0);
 
-        assertThat(visible("#lanes tr[data-key=message]")).containsText("1,234");
-
-        JsonObject lane = json(get(nodeA.resolve("/v1/status")))
-                .getAsJsonArray("peers")
-                .get(0)
-                .getAsJsonObject()
-                .getAsJsonObject("lanes")
-                .getAsJsonObject("message");
-        assertThat(lane.get("sent").getAsLong()).isEqualTo(1_234);
-        assertThat(metric("rafthttp_sent_messages_total{lane=\"message\",local=\"a\",peer=\"b\",type=\"MsgAppResp\"}"))
-                .isEqualTo(1_234);
-        assertThat(laneCell("Sent")).hasText("1,234");
-        assertThat(laneCell("In doubt")).hasText(lane.get("inDoubt").getAsString());
-        assertThat(laneCell("Queued")).hasText(lane.get("queuedMessages").getAsString());
-        assertThat(laneCell("Acknowledged")).hasText("1,234");
-        // Keep sending messages, because the charts show only the traffic that occurs between two samples.
-        await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
-            a.send(messages(1));
-            assertThat(visible("#charts figure").innerText()).contains("MsgAppResp");
+        browser.sampleTenSeconds(nodeA.resolve("/"), () -> {
+            a.send(messages(1_230));
+            a.sendAll(Collections.nCopies(200, append));
+            b.sendAll(Collections.nCopies(300, response));
+            await().atMost(Chromium.TIMEOUT)
+                    .until(() -> firstPeerOf(nodeB).get("received").getAsLong() == 1_430
+                            && firstPeerOf(nodeA).get("received").getAsLong() == 300);
         });
+
+        assertThat(visible("#numbers"))
+                .hasText("143 messages/s sent · 30 received · 0 queued · none dropped since startup");
+        assertThat(browser.column("#links", "Sent/s")).hasText("143");
+        assertThat(browser.column("#links", "Received/s")).hasText("30");
+        assertThat(page.locator("#drawing .edge text")).hasText(new String[] {"143/s", "30/s"});
+        for (String title : List.of("Sent", "Acknowledged")) {
+            assertThat(browser.column("#lanes", title)).hasText(new String[] {"200", "1,230", "0"});
+        }
+        for (String title : List.of("Queued", "In doubt", "Dropped")) {
+            assertThat(browser.column("#links", title)).hasText("0");
+            assertThat(browser.column("#lanes", title)).hasText(new String[] {"0", "0", "0"});
+        }
+        assertThat(page.locator("#charts li").allTextContents())
+                .contains("MsgApp20", "MsgAppResp123", "MsgHeartbeatResp30");
     }
 
     @Test

@@ -406,7 +406,7 @@ async function watch() {
         end.signal,
         () => (history.times.length < 5 ? STATUS_MILLIS : SAMPLE_MILLIS),
         async () => {
-          history.add(await metrics());
+          history.add(await metrics(), cluster.form);
         },
       ),
     ]);

@@ -20,38 +20,49 @@ export function bytesOf(all) {
   return { bytesBefore: sum(all.map((each) => each.bytesBefore)), bytesAfter: sum(all.map((each) => each.bytesAfter)) };
 }
 
+/** Subtracts up to `most` from a count, and returns the amount. */
+function take(counts, key, most) {
+  const taken = Math.min(most, counts[key] ?? 0);
+  counts[key] = (counts[key] ?? 0) - taken;
+  return taken;
+}
+
+/**
+ * Divides a relay's drops among the lanes. Those that its transport has not counted are failed POST requests, or were
+ * dropped before they reached a lane, as by a fault rule. The latter are shown in the lane of their type.
+ */
+function dropsByLane(lanes, types) {
+  const drops = { msgapp: {}, message: {}, pipeline: {} };
+  const counted = structuredClone(lanes);
+  for (const [type, { dropped }] of Object.entries(types)) {
+    const usual = { MsgApp: "msgapp", MsgSnap: "pipeline" }[type] ?? "message";
+    for (const [reason, total] of Object.entries(dropped)) {
+      const inUsual = take(counted[usual].dropped, reason, total);
+      const isPostFailure = reason === "rejected" || reason === "unreachable";
+      const posted = isPostFailure ? total - inUsual : take(counted.pipeline.dropped, reason, total - inUsual);
+      addTo(drops.pipeline, { [reason]: posted });
+      addTo(drops[usual], { [reason]: total - posted });
+    }
+  }
+  return drops;
+}
+
 /**
  * Returns the lanes of a relay's transport. Forwarded POST requests are counted in the pipeline lane, so that the lane
  * counters add up to the relay's totals for the link.
  */
 function withPosts(lanes, traffic) {
-  const types = Object.values(traffic.types);
-  const rest = {
-    sent: sum(types.map((type) => type.out)),
-    inDoubt: traffic.inDoubt,
-    dropped: types.reduce((all, type) => addTo(all, type.dropped), {}),
-  };
+  const drops = dropsByLane(lanes, traffic.types);
+  const rest = { sent: sum(Object.values(traffic.types).map((type) => type.out)), inDoubt: traffic.inDoubt };
   // Cap each lane's counts at the link's totals. A lane's counts can exceed the totals because the counters are not
   // read atomically.
-  const take = (counts, key, most) => {
-    const taken = Math.min(most, counts[key] ?? 0);
-    counts[key] = (counts[key] ?? 0) - taken;
-    return taken;
-  };
   const streams = STREAMS.map((name) => {
     const lane = lanes[name];
-    const dropped = Object.entries(lane.dropped).map(([reason, most]) => [reason, take(rest.dropped, reason, most)]);
-    return [
-      name,
-      {
-        ...lane,
-        sent: take(rest, "sent", lane.sent),
-        inDoubt: take(rest, "inDoubt", lane.inDoubt),
-        dropped: Object.fromEntries(dropped),
-      },
-    ];
+    const counts = { sent: take(rest, "sent", lane.sent), inDoubt: take(rest, "inDoubt", lane.inDoubt) };
+    return [name, { ...lane, ...counts, dropped: drops[name] }];
   });
-  return { ...Object.fromEntries(streams), pipeline: { ...lanes.pipeline, ...rest, delivered: null } };
+  const pipeline = { ...lanes.pipeline, ...rest, dropped: drops.pipeline, delivered: null };
+  return { ...Object.fromEntries(streams), pipeline };
 }
 
 /**
@@ -167,13 +178,19 @@ function stateOf(link_, lost) {
 /** Maps metric names to a series kind and the labels that identify the members. */
 const METRICS = {
   rafthttp_sent_messages_total: ["sent", "local", "peer"],
-  rafthttp_relay_sent_messages_total: ["sent", "from", "to"],
   rafthttp_received_messages_total: ["received", "local", "peer"],
   rafthttp_queued_messages: ["waiting", "local", "peer"],
   rafthttp_round_trip_seconds_count: ["trips", "local", "peer"],
   rafthttp_round_trip_seconds_sum: ["tripSeconds", "local", "peer"],
   rafthttp_raft_commit_index: ["commit"],
   rafthttp_raft_follower_lag_entries: ["lag", "member"],
+};
+
+/** A relay's own counter includes what its transports send, and also the POST requests that it forwards. */
+const RELAY_METRICS = {
+  ...METRICS,
+  rafthttp_sent_messages_total: undefined,
+  rafthttp_relay_sent_messages_total: ["sent", "from", "to"],
 };
 
 /** The time range of the charts. */
@@ -195,10 +212,11 @@ export class History {
    * Adds a sample from a GET /metrics response. Escape sequences are not handled, because the labels used here never
    * contain them.
    */
-  add(metrics) {
+  add(metrics, form) {
+    const series = form === "relay" ? RELAY_METRICS : METRICS;
     const at = this.times.push(Date.now() / 1000) - 1;
     for (const [, metric, pairs = "", value] of metrics.matchAll(/^(rafthttp_\w+)(?:\{(.*)\})? (\S+)$/gm)) {
-      const [kind, ...ends] = METRICS[metric] ?? [];
+      const [kind, ...ends] = series[metric] ?? [];
       if (kind) {
         const labels = Object.fromEntries([...pairs.matchAll(/(\w+)="([^"]*)"/g)].map((pair) => pair.slice(1)));
         const row = this.#row(`${kind} ${ends.map((end) => labels[end]).join("-")}`, labels.type ?? "");
