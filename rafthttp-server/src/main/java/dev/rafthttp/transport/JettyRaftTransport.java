@@ -323,7 +323,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         /**
          * Sets the policy for accepting unknown senders as remotes. By default, every sender is accepted unless it was
          * passed to {@code removePeer}. The transport accepts at most 16 such remotes, and removes a remote within a
-         * minute after it becomes idle.
+         * minute after it becomes idle. The policy also decides where a peer that has moved may be dialed.
          */
         public Builder remotePolicy(RemotePolicy policy) {
             remotePolicy = requireNonNull(policy, "policy");

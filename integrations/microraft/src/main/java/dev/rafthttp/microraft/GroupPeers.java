@@ -4,7 +4,6 @@ import dev.rafthttp.MemberId;
 import io.microraft.RaftEndpoint;
 import io.microraft.report.RaftNodeReport;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupPeers {
     private final MemberEndpoint local;
-    private final Map<MemberId, Added> added = new HashMap<>();
+    private final Map<MemberId, Added> added = new ConcurrentHashMap<>();
     private final Set<MemberId> removed = ConcurrentHashMap.newKeySet();
     private Set<RaftEndpoint> members = Set.of();
     private Set<RaftEndpoint> committed = Set.of();
@@ -108,10 +107,11 @@ final class GroupPeers {
 
     /**
      * Returns whether to accept an unknown member as a remote. Unknown members are accepted while no leader is known,
-     * because the leader or a candidate may have been added while the local member was offline.
+     * because the leader or a candidate may have been added while the local member was offline. A peer is always admitted,
+     * which lets the transport reach it after it has moved.
      */
     boolean admits(MemberId id) {
-        return leader == null && !removed.contains(id);
+        return (leader == null || added.containsKey(id)) && !removed.contains(id);
     }
 
     private static MemberId id(RaftEndpoint endpoint) {

@@ -35,6 +35,8 @@ import io.microraft.persistence.NopRaftStore;
 import io.microraft.persistence.RestoredRaftState;
 import io.microraft.statemachine.StateMachine;
 import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -55,6 +57,7 @@ import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -212,6 +215,42 @@ class MicroRaftMemberIT {
                 .map(PeerStatus.LaneStatus::encoding)
                 .mapToLong(count)
                 .sum();
+    }
+
+    @Test
+    void shouldListenAndStoreUploadsWhereConfigured(@TempDir Path directory) {
+        URI other = FreeUrls.next();
+        running.put(
+                1,
+                MicroRaftMember.builder(CLUSTER, endpoint(1), endpoints)
+                        .listen(other.getHost(), other.getPort())
+                        .uploadDirectory(directory.resolve("uploads"))
+                        .build(new Stateless(), OperationCodec.strings()));
+
+        member(1).start();
+
+        assertThat(member(1).transport().urls()).containsExactly(other);
+        assertThat(member(1).isConnected()).isTrue();
+        stop(1);
+        assertThat(directory.resolve("uploads")).isDirectory();
+    }
+
+    @Test
+    void shouldReachMemberWhoseNameDoesNotResolveWhileThereIsLeader() throws IOException {
+        int port = endpoint(4).urls().get(0).getPort();
+        MemberEndpoint named = MemberEndpoint.of(4, "http://four.invalid:" + port);
+        start(1, 2, 3);
+        change(named, ADD_LEARNER);
+
+        running.put(
+                4,
+                MicroRaftMember.builder(CLUSTER, named, endpoints.subList(0, 3))
+                        .listen("127.0.0.1", port)
+                        .raft(raft -> raft.setConfig(CONFIG))
+                        .build(new Stateless(), OperationCodec.strings()));
+        member(4).start();
+
+        assertReplicatedTo(4);
     }
 
     @Test
