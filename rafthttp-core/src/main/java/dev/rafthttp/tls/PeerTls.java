@@ -136,11 +136,6 @@ public final class PeerTls {
         return minVersion;
     }
 
-    /** Returns the {@linkplain Builder#renewal renewal period}. */
-    public Duration renewal() {
-        return renewal;
-    }
-
     /**
      * Returns the time allowed for each step of a renewal: detecting changed files, detecting a peer's new certificate,
      * and staggering the two streams.

@@ -3,6 +3,7 @@ package dev.rafthttp.junit;
 import static dev.rafthttp.raftpb.MessageType.MsgVote;
 import static dev.rafthttp.raftpb.MessageType.MsgVoteResp;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -12,6 +13,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.safety.SafetyProperty;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.testkit.ExpectedErrors;
+import dev.rafthttp.testkit.RawConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -79,6 +81,26 @@ class RaftClusterTest {
         assertThatThrownBy(() -> cluster.runNemesis("split-vote"))
                 .hasMessageStartingWith("inconclusive")
                 .satisfies(RaftClusterTest::deleteEvidence);
+    }
+
+    @Test
+    void shouldRejectRunWhenItsLengthIsOutOfRange() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> cluster.runNemesisRounds(501))
+                .withMessageContaining("501");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> cluster.runNemesis(10_001))
+                .withMessageContaining("10001");
+    }
+
+    @Test
+    void shouldServeApiAndPeerPortAtItsUrls() {
+        String request = "GET %s HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n";
+
+        assertThat(RawConnection.exchange(cluster.url(), request.formatted("/v1/status")))
+                .contains("\"db2\"");
+        assertThat(RawConnection.exchange(cluster.peerUrl("db2"), request.formatted("/raft/probing")))
+                .contains("X-Server-From: db2");
     }
 
     @Test

@@ -28,7 +28,9 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
+import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -52,6 +54,7 @@ import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
@@ -72,6 +75,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -463,6 +467,32 @@ class SidecarClientTest {
                 .havingRootCause()
                 .isSameAs(error);
         assertThat(client.isConnected()).isFalse();
+    }
+
+    @Test
+    void shouldConnectWithSslContextAndToken(@TempDir Path directory) throws Exception {
+        SSLContext tls = TlsMaterial.load(new TestCa("ca").mutual(directory, "sidecar", "127.0.0.1"))
+                .newContext();
+        try (SocketServer secure = new SocketServer(
+                tls.getServerSocketFactory().createServerSocket(0, 1, InetAddress.getByName("127.0.0.1")))) {
+            secure.start(sockets::add);
+            client = SidecarClient.builder(
+                            URI.create("https://127.0.0.1:" + secure.url().getPort()), LOCAL, new ClusterId(1))
+                    .sslContext(tls)
+                    .token(() -> "secret")
+                    .build(raft);
+
+            assertThat(connect().request).contains("Bearer secret");
+        }
+    }
+
+    @Test
+    void shouldStateRemovalWhenMemberIsMarked() throws Exception {
+        client.markRemoved(PEER);
+
+        assertThat(connect().first.getHello().getMembership().getMembersList())
+                .extracting(Member::getId, Member::getStatus)
+                .containsExactly(tuple(0xbL, STATUS_REMOVED));
     }
 
     @Test

@@ -21,6 +21,8 @@ import io.microraft.RaftConfig;
 import io.microraft.RaftNode;
 import io.microraft.RaftNode.RaftNodeBuilder;
 import io.microraft.statemachine.StateMachine;
+import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,6 +38,7 @@ import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -97,6 +100,31 @@ class MicroRaftGroupsIT {
         assertThat(threads()).isEqualTo(6);
         close();
         eventually().until(() -> threads() == 0);
+    }
+
+    @Test
+    void shouldApplyTransportOptionsAndChangePeers(@TempDir Path directory) {
+        URI other = FreeUrls.next();
+        MicroRaftGroups fourth = MicroRaftGroups.builder(
+                        new ClusterId(0xcafe),
+                        MemberEndpoint.of(4, FreeUrls.next().toString()),
+                        List.of(endpoints.get(0)))
+                .listen(other.getHost(), other.getPort())
+                .uploadDirectory(directory.resolve("uploads"))
+                .transport(transport -> transport.snapshotRate(1 << 20))
+                .build(OperationCodec.strings());
+        members.add(fourth);
+        fourth.start();
+
+        fourth.addPeer(endpoints.get(1));
+        fourth.forgetPeer(endpoints.get(0).id());
+
+        assertThat(fourth.transport().urls()).containsExactly(other);
+        assertThat(fourth.transport().snapshotRate()).isEqualTo(1 << 20);
+        assertThat(directory.resolve("uploads")).isDirectory();
+        assertThat(fourth.transport().status().peers())
+                .extracting(PeerStatus::id)
+                .containsExactly(new MemberId(2));
     }
 
     @Test
