@@ -210,6 +210,14 @@ final class TurnScheduler {
         private void deliverAll() {
             long start = clock.getAsLong();
             deliverUntil(start + TURN_NANOS);
+            deliverUrgent(start);
+            if (isOvertime && clock.getAsLong() - endNanos >= MAX_OVERTIME_NANOS) {
+                // The slow call was itself part of the overtime.
+                deliverUrgent(start);
+            }
+        }
+
+        private void deliverUrgent(long start) {
             if (!urgent.isEmpty() && !Interrupts.isSet()) {
                 long now = clock.getAsLong();
                 isOvertime = true;

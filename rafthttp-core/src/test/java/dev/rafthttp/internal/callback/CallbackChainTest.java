@@ -465,6 +465,20 @@ class CallbackChainTest {
         assertThat(calls).endsWith("MsgHeartbeat 99", "timer", "MsgApp 2");
     }
 
+    @Test
+    void shouldExtendOvertimeOnceWhenUrgentCallsAreSlow() {
+        raft = envelope -> {
+            nanos += TimeUnit.SECONDS.toNanos(1);
+            receive(MsgHeartbeat, calls.size());
+            return RaftCallback.ACCEPTED;
+        };
+        receive(MsgApp, 1);
+
+        runOneTurn();
+
+        assertThat(calls).containsExactly("MsgApp 1", "MsgHeartbeat 1", "MsgHeartbeat 2");
+    }
+
     @ParameterizedTest
     @CsvSource({"1, 2", "2000, 2100"})
     void shouldEndTurnWhileUrgentMessagesKeepArriving(long firstCallMillis, long turnMillis) {
