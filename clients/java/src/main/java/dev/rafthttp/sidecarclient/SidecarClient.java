@@ -410,6 +410,8 @@ public final class SidecarClient implements RaftTransport {
     private void fail(RaftTransportException failure) {
         try {
             stop(failure);
+            // An earlier attempt may have run out of memory halfway. Without pings, the session times out.
+            context.timer().shutdownNow();
         } finally {
             // The thread that reports the stop may have failed too.
             stopped.completeExceptionally(failure);

@@ -10,7 +10,6 @@ import java.net.URI;
 import java.net.UnknownHostException;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -50,12 +49,7 @@ final class LoopbackCheck implements Consumer<List<InetSocketAddress>> {
     public void accept(List<InetSocketAddress> peer) {
         if (peer.stream().map(InetSocketAddress::getAddress).noneMatch(LoopbackCheck::isThisHost)
                 && started.compareAndSet(false, true)) {
-            try {
-                executor.execute(() -> check(peer.get(0)));
-            } catch (RejectedExecutionException e) {
-                // The next dial tries again.
-                started.set(false);
-            }
+            executor.execute(() -> check(peer.get(0)));
         }
     }
 

@@ -333,7 +333,7 @@ final class PeerTable implements PeerRegistry {
         peers.values().forEach(each -> each.nodeReplaced(isRunning()));
     }
 
-    /** Closes the outbound streams gracefully, so that peers do not log this member's shutdown as a failure. */
+    /** Drains and closes the outbound streams, so that peers do not log this member's shutdown as a failure. */
     void finishStreams() {
         CompletableFuture.allOf(peers.values().stream()
                         .map(each -> each.dialers().finish())

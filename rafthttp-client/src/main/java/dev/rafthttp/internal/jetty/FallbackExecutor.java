@@ -43,8 +43,8 @@ final class FallbackExecutor implements Executor {
         } catch (RejectedExecutionException notRunning) {
             pooled.close();
         } catch (OutOfMemoryError noThread) {
-            // Report the error instead of throwing it, because callers cannot recover from it. The task is not lost:
-            // Jetty queues it before trying to start a thread.
+            // Report the error instead of throwing it, because callers cannot recover from it. Jetty's pool does not
+            // lose the task, which it queues before trying to start a thread.
             FatalErrors.report(noThread);
         }
     }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * but pauses the source. An incomplete stage holds up the whole queue.
  *
  * <p>A turn takes a batch, and so holds the lock only to copy references. A {@code MessageQueue} in this place was a
- * quarter slower in {@code rafthttp-bench throughput --callback-turns}.
+ * quarter slower in {@code rafthttp-bench throughput --callback-executor}.
  *
  * <p>Thread-safe. State is guarded by this object's monitor, which is not held while calling other code.
  */

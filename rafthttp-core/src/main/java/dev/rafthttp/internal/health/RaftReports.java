@@ -17,6 +17,7 @@ import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
@@ -28,8 +29,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reports events to the Raft node. Its {@code report} callbacks run on the executor, because the thread that emitted
@@ -42,8 +41,6 @@ import org.slf4j.LoggerFactory;
  * <p>The removal of this member is reported only once, and its details are retained.
  */
 public final class RaftReports {
-    private static final Logger LOG = LoggerFactory.getLogger(RaftReports.class);
-
     /** The minimum time between two reports that the same peer is unreachable. */
     private static final long UNREACHABLE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -57,6 +54,7 @@ public final class RaftReports {
     private final Executor executor;
     private final Executor serial;
     private final Scheduler clock;
+    private final RateLimitedLogger log;
     private final AtomicReference<@Nullable Removal> removal = new AtomicReference<>();
     private final Set<MemberId> waitingPeers = ConcurrentHashMap.newKeySet();
     private final Set<Drop> waitingDrops = ConcurrentHashMap.newKeySet();
@@ -73,6 +71,7 @@ public final class RaftReports {
         this.executor = executor;
         this.serial = serial;
         this.clock = clock;
+        this.log = new RateLimitedLogger(RaftReports.class, clock::nanoTime);
     }
 
     /**
@@ -148,11 +147,11 @@ public final class RaftReports {
         serial.execute(() -> run(description, report));
     }
 
-    private static void run(String description, Runnable report) {
+    private void run(String description, Runnable report) {
         try {
             Interrupts.runUserCode(report);
         } catch (RuntimeException | Error e) {
-            LOG.error("Raft callback failed while reporting that {}", description, e);
+            log.error("Raft callback failed while reporting that {}", description, e);
             FatalErrors.report(e);
         }
     }

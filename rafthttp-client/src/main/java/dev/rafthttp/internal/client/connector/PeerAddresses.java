@@ -158,7 +158,7 @@ public final class PeerAddresses implements SocketAddressResolver {
                     executor.execute(this::lookUp);
                 }
             } catch (RuntimeException | Error e) {
-                // The pool has stopped or memory is exhausted. Mark the lookup as failed, because it would otherwise
+                // The timer has stopped or memory is exhausted. Mark the lookup as failed, because it would otherwise
                 // remain pending and block all later lookups of this name.
                 resolved(List.of(), e);
             }
