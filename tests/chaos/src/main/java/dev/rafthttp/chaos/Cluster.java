@@ -228,6 +228,10 @@ final class Cluster implements AutoCloseable {
         return List.copyOf(members);
     }
 
+    List<Member> membersExcept(Member excluded) {
+        return members.stream().filter(member -> !member.equals(excluded)).toList();
+    }
+
     /** Returns the name of the network that connects the sidecars or relays. */
     String peers() {
         return compose.network("peers");
@@ -235,14 +239,19 @@ final class Cluster implements AutoCloseable {
 
     /** Waits for a leader and returns it. */
     Member leader() throws InterruptedException {
+        return awaitLeader(members);
+    }
+
+    /** Waits until one of the candidates reports itself as the leader, and returns it. */
+    Member awaitLeader(List<Member> candidates) throws InterruptedException {
         List<Member> leaders = new ArrayList<>();
-        await("a leader", START_TIMEOUT, () -> {
-            for (Member member : members) {
+        await("a leader among members " + candidates, START_TIMEOUT, () -> {
+            for (Member member : candidates) {
                 if (member.store().status().isLeader()) {
                     leaders.add(member);
                 }
             }
-            Waits.require(!leaders.isEmpty(), () -> "no member reports itself as the leader");
+            Waits.require(!leaders.isEmpty(), () -> "none reports itself as the leader");
         });
         return leaders.get(leaders.size() - 1);
     }
@@ -275,24 +284,25 @@ final class Cluster implements AutoCloseable {
     }
 
     /**
-     * Waits for the replicas to have no problem, and returns them. They still have one if the time has run out.
+     * Waits for the owners' replicas to have no problem, and returns them. They still have one if the time has run out.
      *
      * @param what completes "waiting for"
      */
-    List<Replica> awaitReplicas(String what, Duration timeout, Function<List<Replica>, Optional<Finding>> problem)
+    List<Replica> awaitReplicas(
+            List<Member> owners, String what, Duration timeout, Function<List<Replica>, Optional<Finding>> problem)
             throws InterruptedException {
         List<Replica> replicas = new ArrayList<>();
         try {
             await(what, timeout, () -> {
                 replicas.clear();
-                for (Member member : members) {
+                for (Member member : owners) {
                     replicas.add(Replica.read(member));
                 }
                 Optional<Finding> found = problem.apply(replicas);
                 Waits.require(found.isEmpty(), () -> found.orElseThrow().summary());
             });
         } catch (Waits.ExpiredException e) {
-            if (replicas.size() < members.size()) {
+            if (replicas.size() < owners.size()) {
                 throw e;
             }
         }

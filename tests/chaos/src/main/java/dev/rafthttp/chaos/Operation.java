@@ -17,7 +17,11 @@ record Operation(Instant start, Instant end, String description) {
     /** Writes a key, and returns the operation once it is acknowledged. */
     static Operation write(Member through, String key, String value) throws IOException, InterruptedException {
         Instant start = Instant.now();
-        String member = through.store().put(key, value);
+        return acknowledged(start, through, through.store().put(key, value), key, value);
+    }
+
+    /** @param member the member that responded, after any redirect */
+    static Operation acknowledged(Instant start, Member through, String member, String key, String value) {
         return endingNow(start, responder(through, member) + " acknowledged PUT /kv/" + key + " " + Http.quoted(value));
     }
 

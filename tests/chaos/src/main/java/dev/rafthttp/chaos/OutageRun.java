@@ -79,9 +79,7 @@ final class OutageRun {
 
     private void breakAndRepair() throws InterruptedException {
         Member leader = cluster.leader();
-        List<Member> followers = cluster.members().stream()
-                .filter(member -> !member.equals(leader))
-                .toList();
+        List<Member> followers = cluster.membersExcept(leader);
         Member victim = outage.targetsLeader() ? leader : followers.get(0);
         Member survivor = outage.targetsLeader() ? followers.get(0) : leader;
         Member third = followers.get(1);

@@ -24,7 +24,7 @@ final class Step {
     /** Number of writes that must succeed before the fault, and again during it. */
     private static final int MIN_WRITES = 20;
 
-    /** Minimum fault duration, long enough for the followers to detect a lost leader. */
+    /** Minimum fault duration, so that the peers also notice a fault that causes no election. */
     private static final Duration MIN_FAULT_DURATION = Duration.ofSeconds(2);
 
     /**
@@ -33,7 +33,7 @@ final class Step {
      */
     private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(3);
 
-    /** How long equal replicas may lack an acknowledged write. It is committed, but none may have applied it yet. */
+    /** How long the replicas may lack an acknowledged write. It is committed, but none may have applied it yet. */
     private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(15);
 
     private final Fault fault;
@@ -53,7 +53,8 @@ final class Step {
      * @param name a unique prefix for the written keys
      * @param writes the writes of all steps on this cluster, each of which must still be present
      * @param checksReads whether the store promises linearizable reads
-     * @throws TestFailure if the cluster accepts no writes during the fault or does not recover
+     * @throws TestFailure if the other members accept no writes during the fault or lack an acknowledged one, or if the
+     *     cluster does not recover
      */
     Outcome run(Cluster cluster, String name, WriteCheck writes, boolean checksReads) throws InterruptedException {
         ReadCheck reads = new ReadCheck(name);
@@ -67,21 +68,24 @@ final class Step {
                 record("injected", () -> fault.inject(cluster, member));
                 if (fault.needsHealing()) {
                     Thread.sleep(MIN_FAULT_DURATION.toMillis());
-                    awaitWrites(cluster, writes, writers::acknowledged, MIN_WRITES);
+                    awaitCommitsWithoutTarget(cluster, writes);
                     if (checksReads) {
                         // Ask the faulty member for a write that it has certainly missed.
                         awaitWrites(cluster, writes, reads::acknowledgedWrites, 1);
                         reads.tryToReadLatest(member);
                     }
+                    checkOtherReplicas(cluster, writes.snapshot());
                     record("healed", () -> fault.heal(cluster, member));
                 }
                 writers.setPause(SLOW_PAUSE);
                 readers.setPause(SLOW_PAUSE);
                 healthyAfter = cluster.awaitHealthy(name, RECOVERY_TIMEOUT);
             }
-            List<Replica> replicas = cluster.awaitReplicas("equal replicas", RECOVERY_TIMEOUT, WriteCheck::difference);
+            List<Replica> replicas = cluster.awaitReplicas(
+                    cluster.members(), "equal replicas", RECOVERY_TIMEOUT, WriteCheck::difference);
             if (!writes.lost(replicas).isEmpty()) {
                 replicas = cluster.awaitReplicas(
+                        cluster.members(),
                         "the replicas to apply the acknowledged writes",
                         APPLY_TIMEOUT,
                         latest -> writes.lost(latest).stream().findFirst().or(() -> WriteCheck.difference(latest)));
@@ -105,7 +109,36 @@ final class Step {
                             .toList());
         } catch (TestFailure e) {
             String stale = reads.firstFinding().map(finding -> "\n" + finding).orElse("");
-            throw new TestFailure(new Finding(String.valueOf(e.getMessage()), timeline) + stale, e);
+            throw new TestFailure(e.finding().with(timeline) + stale, e);
+        }
+    }
+
+    /** The target's acknowledgements prove nothing, because a broken leader sends them without a majority. */
+    private void awaitCommitsWithoutTarget(Cluster cluster, WriteCheck writes) throws InterruptedException {
+        // The sharded store has a leader for each group, so no member need report itself as the leader.
+        if (cluster.kind() != Kind.KV_SHARDED) {
+            cluster.awaitLeader(cluster.membersExcept(member));
+        }
+        awaitWrites(cluster, writes, writes.acknowledgedWithout(member), MIN_WRITES);
+    }
+
+    /**
+     * Fails if the other members lack an acknowledged write. Once the target is back, it could supply that write, or
+     * its conflicting log could crash or stall a node, which would hide the cause.
+     */
+    private void checkOtherReplicas(Cluster cluster, WriteCheck writes) throws InterruptedException {
+        List<Member> others = cluster.membersExcept(member);
+        List<Finding> lost = writes.lost(cluster.awaitReplicas(
+                others,
+                "members " + others + " to apply the acknowledged writes",
+                APPLY_TIMEOUT,
+                replicas -> writes.lost(replicas).stream().findFirst()));
+        if (!lost.isEmpty()) {
+            Finding first = lost.get(0);
+            throw new TestFailure(new Finding(
+                    "%s: members %s continued without member %s, and lack %,d of the acknowledged writes"
+                            .formatted(first.summary(), others, member, lost.size()),
+                    first.operations()));
         }
     }
 

@@ -8,13 +8,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /** Writes each key once, and finds the acknowledged writes that a replica has lost since. Thread-safe. */
 final class WriteCheck {
     private final Map<String, Write> acknowledged = new ConcurrentHashMap<>();
+    private final AtomicLong begun = new AtomicLong();
     private volatile String lastFailure = "no write has failed";
 
-    private record Write(String key, String value, Operation operation) {}
+    /** @param number how many writes began before this one */
+    private record Write(long number, String key, String value, String responder, Operation operation) {}
 
     /** What a member returned for {@code GET /kv/}. */
     record Replica(String member, Instant start, Instant end, Map<String, String> entries) {
@@ -37,12 +41,31 @@ final class WriteCheck {
     }
 
     void write(Member through, String key, String value) throws IOException, InterruptedException {
+        long number = begun.getAndIncrement();
+        Instant start = Instant.now();
         try {
-            acknowledged.put(key, new Write(key, value, Operation.write(through, key, value)));
+            String responder = through.store().put(key, value);
+            Operation operation = Operation.acknowledged(start, through, responder, key, value);
+            acknowledged.put(key, new Write(number, key, value, responder, operation));
         } catch (IOException e) {
             lastFailure = String.valueOf(e.getMessage());
             throw e;
         }
+    }
+
+    /** Returns a counter of the writes that begin after this call, and that another member acknowledges. */
+    LongSupplier acknowledgedWithout(Member member) {
+        long first = begun.get();
+        return () -> acknowledged.values().stream()
+                .filter(write -> write.number >= first && !write.responder.equals(member.name()))
+                .count();
+    }
+
+    /** Returns a check of the writes acknowledged so far, with which replicas can catch up under load. */
+    WriteCheck snapshot() {
+        WriteCheck snapshot = new WriteCheck();
+        snapshot.acknowledged.putAll(acknowledged);
+        return snapshot;
     }
 
     /** Returns why the latest failed write failed. */

@@ -2,8 +2,11 @@ package dev.rafthttp.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.chaos.FakeNodes.Reply;
 import dev.rafthttp.chaos.WriteCheck.Replica;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -34,6 +37,43 @@ class WriteCheckTest {
                         "member c acknowledged PUT /kv/missing '1'",
                         "member a listed '1'",
                         "member b listed no value");
+    }
+
+    @Test
+    void shouldCountOnlyWritesThatOtherMembersAnswer() throws Exception {
+        LongSupplier count = check.acknowledgedWithout(nodes.members.get(0));
+        nodes.override =
+                (member, request) -> member.equals("b") ? new Reply(307, nodes.urls.get("a") + "/kv/redirected") : null;
+
+        check.write(nodes.members.get(0), "direct", "1");
+        check.write(nodes.members.get(1), "redirected", "1");
+        assertThat(count.getAsLong()).isZero();
+
+        check.write(nodes.members.get(2), "other", "1");
+        assertThat(count.getAsLong()).isOne();
+    }
+
+    @Test
+    void shouldNotCountWriteWhenItWasAlreadyInFlight() throws Exception {
+        CompletableFuture<LongSupplier> count = new CompletableFuture<>();
+        nodes.override = (member, request) -> {
+            count.complete(check.acknowledgedWithout(nodes.members.get(0)));
+            return null;
+        };
+
+        check.write(nodes.members.get(1), "early", "1");
+
+        assertThat(count.get().getAsLong()).isZero();
+    }
+
+    @Test
+    void shouldOmitLaterWritesFromSnapshot() throws Exception {
+        Replica empty = Replica.read(nodes.members.get(0));
+        check.write(nodes.members.get(0), "earlier", "1");
+        WriteCheck snapshot = check.snapshot();
+        check.write(nodes.members.get(0), "later", "1");
+
+        assertThat(snapshot.lost(List.of(empty))).singleElement().asString().contains("key earlier was lost");
     }
 
     @Test
