@@ -25,10 +25,10 @@ final class Docker {
         return Command.of("docker", "info").timeout(TIMEOUT).run().status() == 0;
     }
 
-    /** Kills a container with SIGKILL. */
-    void kill(String container) {
-        docker("kill", container);
-        killed.add(container);
+    /** Kills containers with SIGKILL, in parallel, and waits until all have exited. */
+    void kill(String... containers) {
+        docker(List.of("kill"), List.of(containers));
+        killed.addAll(List.of(containers));
     }
 
     /** Restarts a container. Docker sends SIGTERM, then SIGKILL after a grace period. */
@@ -48,10 +48,10 @@ final class Docker {
 
     /** Returns the exit status of each container that has stopped, unless {@link #kill} stopped it. */
     Map<String, Integer> exitStatuses(List<String> containers) {
-        List<String> arguments =
-                new ArrayList<>(List.of("inspect", "--format", "{{.State.Running}} {{.State.ExitCode}}"));
-        arguments.addAll(containers);
-        List<String> states = docker(arguments.toArray(String[]::new)).lines().toList();
+        List<String> states = docker(
+                        List.of("inspect", "--format", "{{.State.Running}} {{.State.ExitCode}}"), containers)
+                .lines()
+                .toList();
         Map<String, Integer> statuses = new LinkedHashMap<>();
         for (int i = 0; i < containers.size(); i++) {
             if (states.get(i).startsWith(STOPPED) && !killed.contains(containers.get(i))) {
@@ -160,8 +160,13 @@ final class Docker {
     }
 
     private static String docker(String... arguments) {
+        return docker(List.of(arguments), List.of());
+    }
+
+    private static String docker(List<String> arguments, List<String> operands) {
         List<String> command = new ArrayList<>(List.of("docker"));
-        command.addAll(List.of(arguments));
+        command.addAll(arguments);
+        command.addAll(operands);
         return Command.of(command).timeout(TIMEOUT).check().strip();
     }
 }

@@ -9,6 +9,15 @@ enum Fault {
             (cluster, member) -> cluster.docker().kill(member.node()),
             (cluster, member) -> cluster.docker().start(member.node())),
 
+    /** Kills all nodes, and then starts those of the other members, whose files must hold every acknowledged write. */
+    KILL_ALL(
+            (cluster, member) -> {
+                cluster.docker()
+                        .kill(cluster.members().stream().map(Member::node).toArray(String[]::new));
+                cluster.membersExcept(member).forEach(other -> cluster.docker().start(other.node()));
+            },
+            (cluster, member) -> cluster.docker().start(member.node())),
+
     /** Kills the member's sidecar or relay. */
     KILL_SIDECAR(
             (cluster, member) -> cluster.docker().kill(member.sidecar()),
@@ -80,13 +89,13 @@ enum Fault {
     }
 
     boolean kills() {
-        return this == KILL_NODE || this == KILL_SIDECAR;
+        return this == KILL_NODE || this == KILL_ALL || this == KILL_SIDECAR;
     }
 
     /** Returns whether the fault stops the process that serves client requests. */
     boolean stopsNode(Kind kind) {
         return switch (this) {
-            case KILL_NODE, PAUSE_NODE, RESTART -> true;
+            case KILL_NODE, KILL_ALL, PAUSE_NODE, RESTART -> true;
             case KILL_SIDECAR, PAUSE_SIDECAR -> !kind.hasSidecars();
             case CUT_NETWORK, CUT_ONE_DIRECTION, PARTITION -> false;
         };
