@@ -53,4 +53,4 @@ jobs:
       - if: failure()
         run: docker compose logs
       - run: docker compose down
-      - run: sudo --preserve-env=JAVA_HOME bin/rafthttp-cluster --cluster kv --scenario kill-sidecar
+      - run: bin/rafthttp-cluster --cluster kv --scenario partition

@@ -38,6 +38,9 @@ final class Cluster implements AutoCloseable {
     /** The initial number of members. */
     static final int SIZE = NAMES.size();
 
+    /** Where the containers' logs are saved, relative to the checkout. */
+    static final String LOG_DIRECTORY = "tests/chaos/target";
+
     /** Startup timeout, assuming that the images are already built. */
     private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
@@ -46,7 +49,7 @@ final class Cluster implements AutoCloseable {
 
     private final Kind kind;
     private final Path checkout;
-    private final Docker docker = new Docker();
+    private final Docker docker;
     private final Compose compose;
     private final Http http;
     private final Consumer<String> progress;
@@ -73,10 +76,12 @@ final class Cluster implements AutoCloseable {
         if (kind.hasMembershipChanges()) {
             urls.put(JOINER, kind.clientUrl(SIZE));
         }
+        String project = "rafthttp-test-" + kind.label();
         this.kind = kind;
         this.checkout = checkout;
         this.http = new Http(urls, timeout);
-        this.compose = new Compose(files, environment, "rafthttp-test-" + kind.label());
+        this.compose = new Compose(files, environment, project);
+        this.docker = new Docker(project + "-helper");
         this.progress = line -> out.println(kind.label() + ": " + line);
         this.waits = new Waits(progress, this::checkContainers);
         compose.validate();

@@ -130,9 +130,7 @@ final class ClusterCommand implements Callable<Integer> {
             return ExitCode.OK;
         }
         warnOfIgnoredFiles();
-        if (!isDockerRunning()) {
-            return ExitCode.SOFTWARE;
-        }
+        Prerequisites.check(checkout, out::println);
         Table table = new Table();
         for (Kind kind : kinds) {
             run(kind, scenarios, table);
@@ -156,20 +154,10 @@ final class ClusterCommand implements Callable<Integer> {
             return ExitCode.OK;
         }
         warnOfIgnoredFiles();
-        if (!isDockerRunning()) {
-            return ExitCode.SOFTWARE;
-        }
+        Prerequisites.check(checkout, out::println);
         Matrix matrix = new Differential(checkout, out).run(outages, kinds);
         matrix.print(out);
         return matrix.isSuccessful() ? ExitCode.OK : ExitCode.SOFTWARE;
-    }
-
-    private boolean isDockerRunning() {
-        boolean running = Docker.isRunning();
-        if (!running) {
-            out.println("rafthttp-cluster: cannot connect to Docker; start dockerd");
-        }
-        return running;
     }
 
     /** {@code docker compose} reads these files by itself, so a user would expect them to apply here too. */
@@ -201,7 +189,7 @@ final class ClusterCommand implements Callable<Integer> {
         out.println(kind.label() + ": starting " + cluster);
         int earlierProblems = table.problems();
         Scenario running = null;
-        Path log = checkout.resolve("tests/chaos/target/" + kind.label() + ".log");
+        Path log = checkout.resolve(Cluster.LOG_DIRECTORY).resolve(kind.label() + ".log");
         try {
             cluster.start();
             WriteCheck writes = new WriteCheck();

@@ -42,7 +42,7 @@ final class Compose implements AutoCloseable {
      * Returns {@code $COMPOSE_PROGRAM} if set, otherwise {@code docker compose} if the plugin is installed, otherwise
      * {@code docker-compose}.
      */
-    private static List<String> program() {
+    static List<String> program() {
         String chosen = System.getenv().getOrDefault("COMPOSE_PROGRAM", "");
         if (!chosen.isEmpty()) {
             return List.of(chosen);
@@ -50,7 +50,7 @@ final class Compose implements AutoCloseable {
         if (Command.of("docker", "compose", "version").run().status() == 0) {
             return List.of("docker", "compose");
         }
-        return List.of(Command.find("docker-compose").toString());
+        return List.of("docker-compose");
     }
 
     /** @throws TestFailure if Compose rejects the files */

@@ -186,7 +186,7 @@ final class Differential {
     }
 
     private Path log(String name) {
-        return checkout.resolve("tests/chaos/target/differential/" + name + ".log");
+        return checkout.resolve(Cluster.LOG_DIRECTORY).resolve("differential/" + name + ".log");
     }
 
     private void discard(Kind kind) {

@@ -4,25 +4,30 @@ import dev.rafthttp.testkit.Command;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** Injects and repairs faults in running containers. Thread-safe. */
+/** Injects and repairs faults in running containers. Not thread-safe. */
 final class Docker {
+    static final String HELPER_IMAGE = "rafthttp-helper";
+
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(20);
     private static final int LOG_LINES = 20;
     private static final String STOPPED = "false ";
 
-    private final Set<String> killed = ConcurrentHashMap.newKeySet();
+    private final Set<String> killed = new HashSet<>();
+    private final String helper;
 
-    /** Returns whether dockerd is reachable. Throws if Docker is not installed. */
-    static boolean isRunning() {
-        return Command.of("docker", "info").timeout(TIMEOUT).run().status() == 0;
+    /** @param helper a unique name for the helper container */
+    Docker(String helper) {
+        this.helper = helper;
     }
 
     /** Kills containers with SIGKILL, in parallel, and waits until all have exited. */
@@ -87,7 +92,7 @@ final class Docker {
                         .run()
                         .status()
                 != 0) {
-            progress.accept("building the image " + image + ", which takes several minutes");
+            progress.accept("building the image " + image + ", which may take several minutes");
             Command.of("docker", "build", "--tag", image, directory)
                     .timeout(BUILD_TIMEOUT)
                     .check();
@@ -113,24 +118,29 @@ final class Docker {
         docker("network", "connect", "--alias", alias, network, container);
     }
 
+    /** Fails unless a helper container can add a firewall rule. Uses a network namespace of its own. */
+    static void checkIptables() {
+        docker(
+                List.of("run", "--rm", "--network=none", "--cap-add=NET_ADMIN", HELPER_IMAGE),
+                List.of("iptables", "--append", "OUTPUT", "--jump", "DROP"));
+    }
+
     /** Drops all outbound packets from a container to a network. Inbound packets are unaffected. */
     void dropOutbound(String network, String container) {
-        iptables(container, "--append", "OUTPUT", "--destination", network);
+        iptables(network, container, "--append OUTPUT --destination");
     }
 
     void restoreOutbound(String network, String container) {
-        iptables(container, "--delete", "OUTPUT", "--destination", network);
+        iptables(network, container, "--delete OUTPUT --destination");
     }
 
     /** Drops every packet between a container and a network. */
     void isolate(String network, String container) {
-        iptables(container, "--append", "INPUT", "--source", network);
-        dropOutbound(network, container);
+        iptables(network, container, "--append INPUT --source", "--append OUTPUT --destination");
     }
 
     void rejoin(String network, String container) {
-        iptables(container, "--delete", "INPUT", "--source", network);
-        restoreOutbound(network, container);
+        iptables(network, container, "--delete INPUT --source", "--delete OUTPUT --destination");
     }
 
     /** Returns the bytes that a running container has received from its networks since it started. */
@@ -141,22 +151,20 @@ final class Docker {
                 .sum();
     }
 
-    private static void iptables(String container, String operation, String chain, String match, String network) {
-        String pid = docker("inspect", "--format", "{{.State.Pid}}", container);
+    /** @param rules the arguments of each rule, up to the network's subnet */
+    private void iptables(String network, String container, String... rules) {
         String subnet = docker("network", "inspect", "--format", "{{(index .IPAM.Config 0).Subnet}}", network);
-        Command.of(
-                        "nsenter",
-                        "--net=/proc/" + pid + "/ns/net",
-                        "iptables",
-                        "--wait",
-                        operation,
-                        chain,
-                        match,
-                        subnet,
-                        "--jump",
-                        "DROP")
-                .timeout(TIMEOUT)
-                .check();
+        String script = Stream.of(rules)
+                .map(rule -> "iptables --wait " + rule + " " + subnet + " --jump DROP")
+                .collect(Collectors.joining(" && "));
+        runHelper(container, "--cap-add=NET_ADMIN", List.of("sh", "-c", script));
+    }
+
+    /** Runs a command of the helper image in a container's network namespace, and returns its output. */
+    private String runHelper(String container, String option, List<String> command) {
+        return docker(
+                List.of("run", "--rm", "--name=" + helper, "--network=container:" + container, option, HELPER_IMAGE),
+                command);
     }
 
     private static String docker(String... arguments) {

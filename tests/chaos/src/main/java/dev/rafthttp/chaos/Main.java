@@ -35,6 +35,13 @@ public final class Main {
             err.println("rafthttp-cluster: " + error.getMessage());
             return CommandLine.ExitCode.USAGE;
         });
+        commandLine.setExecutionExceptionHandler((error, command, arguments) -> {
+            if (!(error instanceof TestFailure)) {
+                throw error;
+            }
+            err.println("rafthttp-cluster: " + error.getMessage());
+            return CommandLine.ExitCode.SOFTWARE;
+        });
         return commandLine.execute(options);
     }
 }
