@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.mapping;
 
 import dev.rafthttp.chaos.WriteCheck.Replica;
+import dev.rafthttp.testkit.Command;
 import java.io.PrintStream;
 import java.net.URI;
 import java.nio.file.Path;
@@ -56,6 +57,7 @@ final class Cluster implements AutoCloseable {
     private final Waits waits;
     private final List<Member> members = new ArrayList<>();
     private final List<Member> removed = new ArrayList<>();
+    private final Runnable removal = this::removeDuringShutdown;
     private int steps;
 
     /**
@@ -87,6 +89,17 @@ final class Cluster implements AutoCloseable {
         compose.validate();
     }
 
+    /** Removes the containers if a signal ends the JVM before {@link #close}. */
+    void removeOnInterrupt() {
+        Shutdown.register(removal);
+    }
+
+    private void removeDuringShutdown() {
+        progress.accept("interrupted; removing the containers");
+        Shutdown.execute(docker.removeHelperCommand());
+        Shutdown.execute(compose.downCommand());
+    }
+
     /**
      * Starts the cluster, prints its images, and checks that the nodes serve the tests' requests.
      *
@@ -94,6 +107,7 @@ final class Cluster implements AutoCloseable {
      */
     void start() throws InterruptedException {
         // An earlier run may have left its containers and data.
+        Command.of(docker.removeHelperCommand()).check();
         compose.close();
         if (kind == Kind.OWN) {
             Docker.buildIfMissing("rafthttp", checkout, progress);
@@ -327,6 +341,7 @@ final class Cluster implements AutoCloseable {
     @Override
     public void close() {
         compose.close();
+        Shutdown.unregister(removal);
     }
 
     @Override

@@ -103,7 +103,7 @@ final class ClusterCommand implements Callable<Integer> {
     @Option(names = "--list", description = "list the scenarios and exit")
     private boolean list;
 
-    @Option(names = "--keep", description = "keep a failed cluster running for inspection")
+    @Option(names = "--keep", description = "keep a failed or interrupted cluster running for inspection")
     private boolean keep;
 
     ClusterCommand(Path checkout, PrintStream out) {
@@ -185,6 +185,9 @@ final class ClusterCommand implements Callable<Integer> {
         } catch (TestFailure invalid) {
             table.addFailure(kind, "start", invalid);
             return;
+        }
+        if (!keep) {
+            cluster.removeOnInterrupt();
         }
         out.println(kind.label() + ": starting " + cluster);
         int earlierProblems = table.problems();

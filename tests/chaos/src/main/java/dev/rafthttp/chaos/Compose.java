@@ -55,9 +55,8 @@ final class Compose implements AutoCloseable {
 
     /** @throws TestFailure if Compose rejects the files */
     void validate() {
-        List<String> command = command();
-        command.addAll(List.of("config", "--quiet"));
-        Command.Result result = Command.of(command).timeout(TIMEOUT).run();
+        Command.Result result =
+                Command.of(command("config", "--quiet")).timeout(TIMEOUT).run();
         if (result.status() != 0) {
             throw new TestFailure("Compose rejects " + files.get(files.size() - 1) + ": "
                     + result.output().strip());
@@ -110,7 +109,12 @@ final class Compose implements AutoCloseable {
 
     @Override
     public void close() {
-        compose(TIMEOUT, "--profile=join", "down", "--volumes", "--remove-orphans", "--timeout", "0");
+        Shutdown.guard(Command.of(downCommand()).timeout(TIMEOUT)::check);
+    }
+
+    /** Returns the command that {@link #close} runs. */
+    List<String> downCommand() {
+        return command("--profile=join", "down", "--volumes", "--remove-orphans", "--timeout", "0");
     }
 
     /** Returns the command line for managing these containers by hand. */
@@ -120,12 +124,11 @@ final class Compose implements AutoCloseable {
     }
 
     private String compose(Duration limit, String... arguments) {
-        List<String> command = command();
-        command.addAll(List.of(arguments));
-        return Command.of(command).timeout(limit).check().strip();
+        return Shutdown.guard(Command.of(command(arguments)).timeout(limit)::check)
+                .strip();
     }
 
-    private List<String> command() {
+    private List<String> command(String... arguments) {
         List<String> command = new ArrayList<>();
         if (!environment.isEmpty()) {
             command.add("env");
@@ -138,6 +141,7 @@ final class Compose implements AutoCloseable {
                 "--project-directory",
                 files.get(files.size() - 1).toAbsolutePath().resolveSibling("").toString()));
         files.forEach(file -> command.addAll(List.of("--file", file.toString())));
+        command.addAll(List.of(arguments));
         return command;
     }
 }

@@ -138,6 +138,7 @@ final class Differential {
         }
         Cluster cluster =
                 new Cluster(kind, checkout, Optional.empty(), REQUEST_TIMEOUT, out, SIDECAR_OPTIONS, NODE_OPTIONS);
+        cluster.removeOnInterrupt();
         clusters.put(kind, cluster);
         try {
             cluster.start();

@@ -167,6 +167,11 @@ final class Docker {
                 command);
     }
 
+    /** Returns the command that removes the helper container, which remains if {@code docker run} is killed. */
+    List<String> removeHelperCommand() {
+        return List.of("docker", "rm", "--force", helper);
+    }
+
     private static String docker(String... arguments) {
         return docker(List.of(arguments), List.of());
     }
@@ -175,6 +180,6 @@ final class Docker {
         List<String> command = new ArrayList<>(List.of("docker"));
         command.addAll(arguments);
         command.addAll(operands);
-        return Command.of(command).timeout(TIMEOUT).check().strip();
+        return Shutdown.guard(Command.of(command).timeout(TIMEOUT)::check).strip();
     }
 }
