@@ -57,6 +57,7 @@ final class Cluster implements AutoCloseable {
     private final Waits waits;
     private final List<Member> members = new ArrayList<>();
     private final List<Member> removed = new ArrayList<>();
+    private final SafetyEvidence evidence = new SafetyEvidence();
     private final Runnable removal = this::removeDuringShutdown;
     private int steps;
 
@@ -326,6 +327,22 @@ final class Cluster implements AutoCloseable {
             }
         }
         return replicas;
+    }
+
+    /** Adds the current counters of the members' checkers to {@link #evidence}. Their sidecars must be running. */
+    void collectEvidence() {
+        if (!kind.hasSidecars()) {
+            return;
+        }
+        List<String> address = kind == Kind.ETCD ? List.of() : List.of("--unix-socket", "/run/rafthttp/node.sock");
+        for (Member member : members) {
+            Http.Response response = docker.get(member, address, "/v1/safety");
+            evidence.add(member.name(), docker.startTime(member.sidecar()), SafetyEvidence.Report.of(response));
+        }
+    }
+
+    SafetyEvidence evidence() {
+        return evidence;
     }
 
     /** See {@link Waits#await}. */

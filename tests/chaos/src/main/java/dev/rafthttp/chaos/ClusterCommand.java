@@ -195,6 +195,8 @@ final class ClusterCommand implements Callable<Integer> {
         Path log = checkout.resolve(Cluster.LOG_DIRECTORY).resolve(kind.label() + ".log");
         try {
             cluster.start();
+            // A scenario that fails may leave a sidecar that cannot report.
+            cluster.collectEvidence();
             WriteCheck writes = new WriteCheck();
             for (int i = 0; i < scenarios.size() && table.problems() == earlierProblems; i++) {
                 running = scenarios.get(i);
@@ -203,8 +205,9 @@ final class ClusterCommand implements Callable<Integer> {
                         kind,
                         running,
                         running.run(cluster, writes, linearizableReads || kind.hasLinearizableReads(), out));
+                cluster.collectEvidence();
                 cluster.saveLogs(log);
-                if (!SafetyLog.read(log, kind).violations().isEmpty()) {
+                if (!SafetyLog.violations(log, kind).isEmpty()) {
                     throw new TestFailure("a safety violation was logged during this scenario");
                 }
             }
@@ -215,7 +218,7 @@ final class ClusterCommand implements Callable<Integer> {
             cluster.saveLogs(log);
             out.println(kind.label() + ": container logs saved to " + log);
             if (kind.hasSidecars() && running != null) {
-                table.add(kind, SafetyLog.read(log, kind));
+                table.addSafety(kind, SafetyLog.violations(log, kind), cluster.evidence());
             }
             boolean hasFailed = table.problems() > earlierProblems;
             if (hasFailed) {

@@ -166,18 +166,15 @@ final class Differential {
                 observed.healthyAfter(),
                 observed.fences());
         matrix.add(outage, kind, verdict);
-        out.println("  " + kind.label() + ": " + verdict + (verdict.passed() ? "" : "; see " + log));
+        String evidence = kind.hasSidecars() ? "; so far, " + cluster.evidence() : "";
+        out.println("  " + kind.label() + ": " + verdict + (verdict.passed() ? evidence : "; see " + log));
         if (!verdict.passed() || !outage.leavesClusterReusable()) {
             discard(kind);
         }
     }
 
     private static List<String> violationsIn(Path log, Kind kind) {
-        SafetyLog safety = SafetyLog.read(log, kind);
-        List<String> violations = new ArrayList<>(safety.violations());
-        if (kind.hasSidecars() && !safety.isComplete()) {
-            violations.add("safety checker did not run on every member");
-        }
+        List<String> violations = new ArrayList<>(SafetyLog.violations(log, kind));
         try (Stream<String> lines = Files.lines(log)) {
             lines.filter(THREAD_CRASH.asPredicate()).findFirst().ifPresent(violations::add);
         } catch (IOException e) {

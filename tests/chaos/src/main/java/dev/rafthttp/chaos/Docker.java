@@ -85,6 +85,11 @@ final class Docker {
         return docker("inspect", "--format", "{{.Config.Image}} ({{slice .Image 7 19}}), running {{.Path}}", container);
     }
 
+    /** Returns when a container was last started. */
+    String startTime(String container) {
+        return docker("inspect", "--format", "{{.State.StartedAt}}", container);
+    }
+
     /** Builds an image from a directory, unless it exists. */
     static void buildIfMissing(String image, Path directory, Consumer<String> progress) {
         if (Command.of("docker", "image", "inspect", image)
@@ -149,6 +154,21 @@ final class Docker {
                 .lines()
                 .mapToLong(Long::parseLong)
                 .sum();
+    }
+
+    /**
+     * Sends a GET request to the API of a member's sidecar or relay, which is not published on the host.
+     *
+     * @param address the options with which curl reaches that API
+     */
+    Http.Response get(Member member, List<String> address, String path) {
+        List<String> curl = new ArrayList<>(List.of("curl", "-sS", "--noproxy", "*", "--write-out", " %{http_code}"));
+        curl.addAll(address);
+        curl.add("http://127.0.0.1:2381" + path);
+        String output = runHelper(member.sidecar(), "--volumes-from=" + member.sidecar(), curl);
+        int status = output.lastIndexOf(' ') + 1;
+        return new Http.Response(
+                member.name(), "GET " + path, Integer.parseInt(output.substring(status)), output.substring(0, status));
     }
 
     /** @param rules the arguments of each rule, up to the network's subnet */

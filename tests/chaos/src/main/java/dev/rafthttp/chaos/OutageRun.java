@@ -71,6 +71,10 @@ final class OutageRun {
             breakAndRepair();
             exclusively(this::checkValues);
             cluster.checkContainers();
+            cluster.collectEvidence();
+            if (cluster.kind().hasSidecars() && !cluster.evidence().isComplete()) {
+                violations.add(SafetyEvidence.INCOMPLETE);
+            }
         } catch (RuntimeException failure) {
             violations.add(Objects.toString(failure.getMessage(), failure.toString()));
         }

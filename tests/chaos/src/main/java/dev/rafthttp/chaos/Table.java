@@ -39,15 +39,16 @@ final class Table {
     }
 
     /** Adds the safety checker's findings for all scenarios run on a cluster. */
-    void add(Kind kind, SafetyLog found) {
-        if (kind == Kind.OWN && found.checkers() == 0) {
-            safety.add(kind.label() + ": Raft safety was not checked, because the sidecars' checker is turned off");
-            return;
-        }
-        safety.add(kind.label() + ": " + found.violations().size() + " Raft safety violations");
-        found.violations().forEach(line -> problems.add(kind.label() + ": " + line));
-        if (!found.isComplete()) {
-            problems.add(kind.label() + ": safety checker did not run on every member");
+    void addSafety(Kind kind, List<String> violations, SafetyEvidence evidence) {
+        String result = evidence.isEmpty() && violations.isEmpty()
+                ? "Raft safety was not checked"
+                : violations.size() + " Raft safety violations";
+        safety.add(kind.label() + ": " + result + "; " + evidence);
+        violations.forEach(line -> problems.add(kind.label() + ": " + line));
+        // The contract lets a user's node send messages that the checker cannot read.
+        boolean isExempt = kind == Kind.OWN && evidence.isEmpty();
+        if (!evidence.isComplete() && !isExempt) {
+            problems.add(kind.label() + ": " + SafetyEvidence.INCOMPLETE);
         }
     }
 

@@ -14,18 +14,11 @@ class SafetyLogTest {
     private Path directory;
 
     @Test
-    void shouldParseViolationsAndCheckerCount() throws IOException {
-        String begin = "2026-12-24T03:30:00Z INFO " + SafetyLog.CHECKED + " in the messages that pass\n";
-        String violation = "relay-b_1 | 2026-12-24T03:30:01Z ERROR single-vote violated: member 1 voted twice\n";
-        Path log = directory.resolve("log");
+    void shouldFindViolations() throws IOException {
+        String violation = "relay-b_1 | 2026-12-24T03:30:01Z ERROR single-vote violated: member 1 voted twice";
+        Path log = Files.write(directory.resolve("log"), List.of("etcd-a_1 | elected", violation));
 
-        Files.writeString(log, "relay-a_1 | " + begin + "relay-b_1 | " + begin + "etcd-a_1 | elected\n" + violation);
-        SafetyLog two = SafetyLog.read(log, Kind.ETCD);
-        Files.writeString(log, "relay-a_1 | " + begin + "relay-b_1 | " + begin + "relay-c_1 | " + begin);
-
-        assertThat(two).isEqualTo(new SafetyLog(2, List.of(violation.strip())));
-        assertThat(two.isComplete()).isFalse();
-        assertThat(SafetyLog.read(log, Kind.ETCD).isComplete()).isTrue();
+        assertThat(SafetyLog.violations(log, Kind.ETCD)).containsExactly(violation);
     }
 
     @Test
@@ -33,6 +26,6 @@ class SafetyLogTest {
         String violation = "sidecar-b-1  | ERROR single-vote violated: member 1 voted twice";
         Path log = Files.write(directory.resolve("log"), List.of("node-a-1     | constraint violated: x", violation));
 
-        assertThat(SafetyLog.read(log, Kind.OWN).violations()).containsExactly(violation);
+        assertThat(SafetyLog.violations(log, Kind.OWN)).containsExactly(violation);
     }
 }

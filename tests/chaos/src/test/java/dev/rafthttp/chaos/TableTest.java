@@ -2,6 +2,7 @@ package dev.rafthttp.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.chaos.SafetyEvidence.Report;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +16,7 @@ class TableTest {
             new Outcome(1, 1_234, 0, 2_000, 0, true, Duration.ofMillis(2_300), Duration.ofMillis(400), List.of());
 
     private final Table table = new Table();
+    private final SafetyEvidence evidence = new SafetyEvidence();
 
     private String printed() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -61,10 +63,11 @@ class TableTest {
 
     @Test
     void shouldReportSafetyViolation() {
-        table.add(Kind.KV, new SafetyLog(3, List.of()));
+        evidence.add("a", "first", new Report(10, 10));
+        table.addSafety(Kind.KV, List.of(), evidence);
         assertThat(table.isSuccessful()).isTrue();
 
-        table.add(Kind.ETCD, new SafetyLog(3, List.of("relay-a: single-vote violated: …")));
+        table.addSafety(Kind.ETCD, List.of("relay-a: single-vote violated: …"), evidence);
 
         assertThat(table.isSuccessful()).isFalse();
         assertThat(printed())
@@ -75,9 +78,37 @@ class TableTest {
 
     @Test
     void shouldFailWhenSafetyCheckerIsMissing() {
-        table.add(Kind.KV, new SafetyLog(2, List.of()));
+        evidence.add("a", "first", new Report(10, 10));
+        evidence.add("b", "first", Report.NONE);
+        table.addSafety(Kind.KV, List.of(), evidence);
 
         assertThat(table.isSuccessful()).isFalse();
-        assertThat(printed()).contains("PROBLEM: kv: safety checker did not run on every member");
+        assertThat(printed()).contains("PROBLEM: kv: the safety checker did not judge the messages of every member");
+    }
+
+    @Test
+    void shouldCountEachMessageOnceWhenSidecarRestarts() {
+        evidence.add("a", "first", new Report(110, 100));
+        evidence.add("a", "first", new Report(220, 200));
+        evidence.add("a", "second", new Report(330, 300));
+        evidence.add("b", "first", new Report(440, 400));
+
+        table.addSafety(Kind.KV, List.of(), evidence);
+
+        assertThat(printed()).contains("the checker judged at least 500 messages, of 550 counted");
+    }
+
+    @Test
+    void shouldClaimNoSafetyWhenNoMessageWasJudged() {
+        evidence.add("a", "first", new Report(700, 0));
+
+        table.addSafety(Kind.OWN, List.of(), evidence);
+        assertThat(table.isSuccessful()).isTrue();
+        assertThat(printed())
+                .contains("own: Raft safety was not checked; the checker judged none of 700 messages")
+                .doesNotContain("violations");
+
+        table.addSafety(Kind.KV, List.of(), evidence);
+        assertThat(table.isSuccessful()).isFalse();
     }
 }
