@@ -7,11 +7,18 @@ x-sidecar: &sidecar
   # Build it with: docker build -t rafthttp .
   image: rafthttp
   pull_policy: never
-  command: >-
-    sidecar --cluster-id 1 --peer a=http://sidecar-a:2380 --peer b=http://sidecar-b:2380 --peer c=http://sidecar-c:2380
+  # The members are in the same variable as in docker-compose.yml, so that tls.yml can replace them in both files. Pass
+  # them as --peer instead, because a, b and c are the IDs here, and --initial-cluster would derive others.
+  entrypoint:
+    - sh
+    - -c
+    - >-
+      exec env -u RAFTHTTP_INITIAL_CLUSTER
+      /opt/rafthttp/bin/rafthttp sidecar --cluster-id 1 --peer $$RAFTHTTP_INITIAL_CLUSTER
   networks: [peers]
 
 x-sidecar-environment: &sidecar-environment
+  RAFTHTTP_INITIAL_CLUSTER: &members a=http://sidecar-a:2380,b=http://sidecar-b:2380,c=http://sidecar-c:2380
   # Listen on all interfaces, because the container's address changes when it reconnects to the network.
   RAFTHTTP_LISTEN_PEER_URLS: http://0.0.0.0:2380
   RAFTHTTP_LISTEN_NODE: unix:/run/rafthttp/node.sock
@@ -23,7 +30,7 @@ x-sidecar-environment: &sidecar-environment
 
 x-node-environment: &node-environment
   RAFT_CLUSTER_ID: "1"
-  RAFT_MEMBERS: a=http://sidecar-a:2380,b=http://sidecar-b:2380,c=http://sidecar-c:2380
+  RAFT_MEMBERS: *members
   RAFT_SIDECAR: unix:/run/rafthttp/node.sock
   RAFT_CLIENT_URLS: a=http://127.0.0.1:${PORT_PREFIX:-818}1,b=http://127.0.0.1:${PORT_PREFIX:-818}2,c=http://127.0.0.1:${PORT_PREFIX:-818}3
 

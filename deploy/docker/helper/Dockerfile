@@ -9,3 +9,4 @@ RUN if ! dpkg --status $PACKAGES >/dev/null 2>&1; then \
         && apt-get install -y --no-install-recommends $PACKAGES \
         && rm -rf /var/lib/apt/lists/*; \
     fi
+COPY create-certificates /usr/local/bin/

@@ -65,15 +65,29 @@ final class Cluster implements AutoCloseable {
      * Creates a cluster without starting it.
      *
      * @param ownFile the user's compose file, for {@link Kind#OWN}
+     * @param tls whether the sidecars use mutual TLS; see {@link Kind#supportsTls}
      * @param timeout the timeout for requests to a store
      * @param variables additional compose file variables, each as {@code NAME=VALUE}
      * @throws TestFailure if the compose files are invalid
      */
-    Cluster(Kind kind, Path checkout, Optional<Path> ownFile, Duration timeout, PrintStream out, String... variables) {
-        List<String> environment =
-                Stream.concat(kind.environment().stream(), Stream.of(variables)).toList();
-        List<Path> files = Stream.concat(kind.files().stream().map(checkout::resolve), ownFile.stream())
-                .toList();
+    Cluster(
+            Kind kind,
+            Path checkout,
+            Optional<Path> ownFile,
+            boolean tls,
+            Duration timeout,
+            PrintStream out,
+            String... variables) {
+        List<String> environment = new ArrayList<>(kind.environment());
+        environment.addAll(List.of(variables));
+        List<Path> files = new ArrayList<>();
+        kind.files().forEach(file -> files.add(checkout.resolve(file)));
+        ownFile.ifPresent(files::add);
+        Path nodeFile = files.get(files.size() - 1);
+        if (tls) {
+            files.add(checkout.resolve(Kind.TLS_FILE));
+            environment.add("RAFTHTTP=" + checkout);
+        }
         Map<String, URI> urls = new HashMap<>();
         NAMES.forEach(name -> urls.put(name, kind.clientUrl(urls.size())));
         if (kind.hasMembershipChanges()) {
@@ -83,7 +97,7 @@ final class Cluster implements AutoCloseable {
         this.kind = kind;
         this.checkout = checkout;
         this.http = new Http(urls, timeout);
-        this.compose = new Compose(files, environment, project);
+        this.compose = new Compose(files, nodeFile, environment, project);
         this.docker = new Docker(project + "-helper");
         this.progress = line -> out.println(kind.label() + ": " + line);
         this.waits = new Waits(progress, this::checkContainers);

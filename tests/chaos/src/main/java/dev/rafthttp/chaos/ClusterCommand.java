@@ -80,6 +80,12 @@ final class ClusterCommand implements Callable<Integer> {
     private boolean linearizableReads;
 
     @Option(
+            names = "--tls",
+            description = "use mutual TLS between the sidecars; only for --compose-file and for the kv cluster with"
+                    + " microraft nodes, which is then the default")
+    private boolean tls;
+
+    @Option(
             names = "--differential",
             description = "compare node types in the 30-second outage scenarios (all types unless --node is set)")
     private boolean differential;
@@ -125,6 +131,13 @@ final class ClusterCommand implements Callable<Integer> {
         }
         List<Scenario> scenarios = scenarios();
         List<Kind> kinds = kinds();
+        for (Kind kind : kinds) {
+            if (tls && !kind.supportsTls()) {
+                throw new ParameterException(
+                        spec.commandLine(),
+                        "--tls is not supported for " + kind.label() + "; use --node microraft or --compose-file");
+            }
+        }
         if (list) {
             scenarios.forEach(scenario -> out.println(scenario.label()));
             return ExitCode.OK;
@@ -140,10 +153,10 @@ final class ClusterCommand implements Callable<Integer> {
     }
 
     private int compare() throws InterruptedException {
-        if (!clusters.isEmpty() || !seeds.isEmpty() || keep || linearizableReads) {
+        if (!clusters.isEmpty() || !seeds.isEmpty() || keep || tls || linearizableReads) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--differential cannot be combined with --cluster, --seed, --keep or --linearizable-reads");
+                    "--differential cannot be combined with --cluster, --seed, --keep, --tls or --linearizable-reads");
         }
         List<Outage> outages = select(Outage.ALL, Outage::label);
         List<Kind> kinds = nodes.isEmpty()
@@ -181,7 +194,7 @@ final class ClusterCommand implements Callable<Integer> {
     private void run(Kind kind, List<Scenario> scenarios, Table table) throws InterruptedException {
         Cluster cluster;
         try {
-            cluster = new Cluster(kind, checkout, Optional.ofNullable(ownFile), REQUEST_TIMEOUT, out);
+            cluster = new Cluster(kind, checkout, Optional.ofNullable(ownFile), tls, REQUEST_TIMEOUT, out);
         } catch (TestFailure invalid) {
             table.addFailure(kind, "start", invalid);
             return;
@@ -249,7 +262,11 @@ final class ClusterCommand implements Callable<Integer> {
         String cluster = ownFile == null
                 ? kind.nodeType().map(type -> "--node " + type).orElse("--cluster etcd")
                 : "--compose-file " + shellWord(ownFile.toString());
-        return program + cluster + (linearizableReads ? " --linearizable-reads " : " ") + scenario.options();
+        return program
+                + cluster
+                + (tls ? " --tls" : "")
+                + (linearizableReads ? " --linearizable-reads " : " ")
+                + scenario.options();
     }
 
     private static String shellWord(String word) {
@@ -264,7 +281,7 @@ final class ClusterCommand implements Callable<Integer> {
                 ? List.of(Kind.KV)
                 : nodes.stream().map(this::kindOf).toList();
         if (clusters.isEmpty()) {
-            return nodes.isEmpty() ? List.of(Kind.KV, Kind.ETCD) : kv;
+            return nodes.isEmpty() && !tls ? List.of(Kind.KV, Kind.ETCD) : kv;
         }
         List<Kind> kinds = new ArrayList<>();
         for (String name : clusters) {

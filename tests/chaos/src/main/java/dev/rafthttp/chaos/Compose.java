@@ -20,6 +20,7 @@ final class Compose implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private final List<Path> files;
+    private final Path nodeFile;
     private final List<String> environment;
     private final String project;
     private final List<String> program;
@@ -27,12 +28,14 @@ final class Compose implements AutoCloseable {
     /**
      * Creates a compose project without starting it.
      *
-     * @param files the files to merge. Their relative paths start at the directory of the last one
+     * @param files the files to merge
+     * @param nodeFile the one that defines the nodes. Relative paths start at its directory
      * @param environment the compose file variables, each as {@code NAME=VALUE}
      * @param project a unique project name
      */
-    Compose(List<Path> files, List<String> environment, String project) {
+    Compose(List<Path> files, Path nodeFile, List<String> environment, String project) {
         this.files = files;
+        this.nodeFile = nodeFile;
         this.environment = environment;
         this.project = project;
         this.program = program();
@@ -58,8 +61,8 @@ final class Compose implements AutoCloseable {
         Command.Result result =
                 Command.of(command("config", "--quiet")).timeout(TIMEOUT).run();
         if (result.status() != 0) {
-            throw new TestFailure("Compose rejects " + files.get(files.size() - 1) + ": "
-                    + result.output().strip());
+            throw new TestFailure(
+                    "Compose rejects " + nodeFile + ": " + result.output().strip());
         }
     }
 
@@ -139,7 +142,7 @@ final class Compose implements AutoCloseable {
                 "--project-name",
                 project,
                 "--project-directory",
-                files.get(files.size() - 1).toAbsolutePath().resolveSibling("").toString()));
+                nodeFile.toAbsolutePath().resolveSibling("").toString()));
         files.forEach(file -> command.addAll(List.of("--file", file.toString())));
         command.addAll(List.of(arguments));
         return command;

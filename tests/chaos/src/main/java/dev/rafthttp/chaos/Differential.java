@@ -136,8 +136,15 @@ final class Differential {
         if (clusters.containsKey(kind)) {
             return;
         }
-        Cluster cluster =
-                new Cluster(kind, checkout, Optional.empty(), REQUEST_TIMEOUT, out, SIDECAR_OPTIONS, NODE_OPTIONS);
+        Cluster cluster = new Cluster(
+                kind,
+                checkout,
+                Optional.empty(),
+                /* tls= */ false,
+                REQUEST_TIMEOUT,
+                out,
+                SIDECAR_OPTIONS,
+                NODE_OPTIONS);
         cluster.removeOnInterrupt();
         clusters.put(kind, cluster);
         try {

@@ -41,6 +41,8 @@ enum Kind {
     /** Unmodified etcd members, each with a relay. */
     ETCD(0);
 
+    static final String TLS_FILE = "deploy/compose/tls.yml";
+
     private static final String SIDECARS = "deploy/compose/sidecars.yml";
 
     /** All but the last digit of the nodes' published ports. */
@@ -85,6 +87,11 @@ enum Kind {
     /** Returns the host name in a member's peer URL. */
     String peerHost(String member) {
         return hasSidecars() ? sidecar(member) : "peer-" + member;
+    }
+
+    /** Returns whether {@link #TLS_FILE} can be added. The other clusters have fixed {@code http} peer URLs. */
+    boolean supportsTls() {
+        return this == KV || this == OWN;
     }
 
     boolean hasSidecars() {

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.yaml.snakeyaml.Yaml;
 
 /** Verifies that common Compose versions accept the compose files and that the files define the required services. */
@@ -51,6 +52,20 @@ class ComposeFilesIT {
         assertThat(result.stderr()).isEmpty();
         assertThat(result.status()).isZero();
         assertThat(result.stdout()).contains(kind.node("a"), kind.sidecar("c"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"docker-compose", "docker compose"})
+    void shouldLeaveNoPlainPeerUrlWhenTlsFileIsAdded(String program) {
+        List<String> words = new ArrayList<>(List.of(program.split(" ")));
+        words.addAll(List.of("--file", "docker-compose.yml", "--file", Kind.TLS_FILE, "config"));
+
+        Map<String, Object> merged = new Yaml().load(Command.of(words).in(ROOT).check());
+
+        assertThat(merged.get("services"))
+                .asString()
+                .contains("https://sidecar-a:2380")
+                .doesNotContainPattern("http://[^:]+:2380");
     }
 
     @ParameterizedTest
