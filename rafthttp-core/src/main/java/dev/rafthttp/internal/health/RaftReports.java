@@ -29,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reports events to the Raft node. Its {@code report} callbacks run on the executor, because the thread that emitted
@@ -49,6 +50,9 @@ public final class RaftReports {
      * can report drops for any number of groups.
      */
     static final int MAX_WAITING_DROPS = (int) Math.min(1 << 16, MemoryBudget.HEAP_BYTES >> 13);
+
+    /** The log admits this many failures at a time, so that each method can have a line. */
+    private static final int REPORT_METHODS = 4;
 
     private final RaftCallback raft;
     private final Executor executor;
@@ -71,7 +75,7 @@ public final class RaftReports {
         this.executor = executor;
         this.serial = serial;
         this.clock = clock;
-        this.log = new RateLimitedLogger(RaftReports.class, clock::nanoTime);
+        this.log = new RateLimitedLogger(LoggerFactory.getLogger(RaftReports.class), clock::nanoTime, REPORT_METHODS);
     }
 
     /**
