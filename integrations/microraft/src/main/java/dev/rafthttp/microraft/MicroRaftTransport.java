@@ -103,7 +103,12 @@ public final class MicroRaftTransport implements Transport {
     }
 
     @Override
-    public void send(RaftEndpoint target, RaftMessage message) {
+    public void send(@Nullable RaftEndpoint target, RaftMessage message) {
+        if (target == null) {
+            // MicroRaft 0.7 acknowledges a snapshot to its leader even if it knows none. Raft tolerates the loss.
+            LOG.debug("dropped {}, which has no recipient", message);
+            return;
+        }
         try {
             if (chunks != null && message instanceof InstallSnapshotRequest install) {
                 SnapshotChunk chunk = install.getSnapshotChunk();

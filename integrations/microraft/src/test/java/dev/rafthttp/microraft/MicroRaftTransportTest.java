@@ -40,6 +40,13 @@ class MicroRaftTransportTest {
     }
 
     @Test
+    void shouldDropMessageWithoutErrorWhenLeaderIsUnknown() {
+        transport.send(null, random.appendSuccess(50));
+
+        assertThat(sent).isEmpty();
+    }
+
+    @Test
     void shouldIncludeLastAcceptedIndexInRejection() {
         transport.send(new MemberEndpoint(TWO), random.appendFailure(30));
         transport.send(new MemberEndpoint(TWO), random.appendSuccess(10));
