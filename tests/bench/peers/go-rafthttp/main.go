@@ -1,15 +1,18 @@
 // Command go-rafthttp benchmarks etcd's transport with the same messages, windows and output format as rafthttp-bench.
-// It runs two rafthttp.Transports in one process over loopback HTTP. Version-specific code is in etcd.go and etcd34.go.
+// It runs two rafthttp.Transports in one process over loopback. Version-specific code is in etcd.go and etcd34.go.
 package main
 
 import (
 	"bufio"
+	"crypto/tls"
 	"encoding/binary"
 	"flag"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"os"
+	"path/filepath"
 	"regexp"
 	"sort"
 	"strconv"
@@ -84,13 +87,26 @@ func (n *node) arrived(k kind, stamp []byte) {
 	}
 }
 
-func listen(id uint64, n *node) (transport, string) {
-	t := newTransport(id, n)
-	fail(t.Start())
+// listen starts a member and returns its URL. The member uses mutual TLS unless tlsDir is empty.
+func listen(id uint64, n *node, tlsDir, snapshotDir string) (transport, string) {
+	t := newTransport(id, n, snapshotDir)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	fail(err)
+	scheme := "http://"
+	if tlsDir != "" {
+		t.TLSInfo.CertFile = filepath.Join(tlsDir, "member.pem")
+		t.TLSInfo.KeyFile = filepath.Join(tlsDir, "member.key")
+		t.TLSInfo.TrustedCAFile = filepath.Join(tlsDir, "ca.pem")
+		t.TLSInfo.ClientCertAuth = true
+		config, err := t.TLSInfo.ServerConfig()
+		fail(err)
+		// etcd offers HTTP/2 for gRPC, but its Raft traffic uses HTTP/1.1.
+		config.NextProtos = nil
+		l, scheme = tls.NewListener(l, config), "https://"
+	}
+	fail(t.Start())
 	go http.Serve(l, t.Handler())
-	return t, "http://" + l.Addr().String()
+	return t, scheme + l.Addr().String()
 }
 
 func fail(err error) {
@@ -189,6 +205,26 @@ func (b *bench) warmUp(n uint64, seconds int) {
 	}
 	for b.saturate(n); time.Now().Before(end); b.saturate(n) {
 	}
+}
+
+// transfer sends a file as a snapshot, deletes the copy, and returns the result line.
+func (b *bench) transfer(file string, to transport) string {
+	b.index++
+	data, err := os.Open(file)
+	fail(err)
+	defer data.Close()
+	info, err := data.Stat()
+	fail(err)
+	start, before := time.Now(), cpuMicros()
+	if !sendSnapshot(b.from, b.index, io.NopCloser(data), info.Size()) {
+		fail(fmt.Errorf("failed to send snapshot %d", b.index))
+	}
+	seconds, millis := time.Since(start).Seconds(), (cpuMicros()-before)/1e3
+	received, err := to.Snapshotter.DBFilePath(b.index)
+	fail(err)
+	fail(os.Remove(received))
+	mb := float64(info.Size()) / 1e6
+	return fmt.Sprintf(name+" snapshot size=%d  %.1f MB/s  cpu %.2f ms/MB", info.Size(), mb/seconds, millis/mb)
 }
 
 // arrivals counts messages and wakes a single waiting goroutine when the count reaches its target.
@@ -305,6 +341,8 @@ func main() {
 	raftGoroutine := flags.Bool("raft-goroutine", false,
 		"hand each message to one goroutine over a channel, as raft.Node.Step does")
 	proposals := flags.Bool("proposals", false, "send MsgProp instead of MsgApp, as a follower does")
+	tlsDir := flags.String("tls", "", "directory containing member.pem, member.key and ca.pem; enables mutual TLS")
+	file := flags.String("file", "", "file to send as a snapshot; it is received in the same directory")
 	fail(flags.Parse(args))
 
 	to := newNode(app)
@@ -314,11 +352,11 @@ func main() {
 	if mode == "mixed" {
 		to.pacedKind = heartbeat
 	}
-	if mode != "throughput" && mode != "replay" {
+	if mode == "paced" || mode == "mixed" {
 		to.latencies = make([]int64, 0, 1<<20)
 	}
-	t1, u1 := listen(sender, newNode(app))
-	t2, u2 := listen(receiver, to)
+	t1, u1 := listen(sender, newNode(app), *tlsDir, "")
+	t2, u2 := listen(receiver, to, *tlsDir, filepath.Dir(*file))
 	t1.AddPeer(receiver, []string{u2})
 	t2.AddPeer(sender, []string{u1})
 	// Sleep because etcd does not signal when its streams are attached.
@@ -379,8 +417,15 @@ func main() {
 			latencies := percentiles(b.pace(*rate, newHeartbeat, func() bool { return len(done) == 0 }))
 			fmt.Printf(name+" mixed size=%d rate=%d %s  %s\n", *size, *rate, latencies, b.rates(*count, <-done))
 		}
+	case "snapshot":
+		for start := time.Now(); time.Since(start).Seconds() < float64(*warmUp); {
+			b.transfer(*file, t2)
+		}
+		for next() {
+			fmt.Println(b.transfer(*file, t2))
+		}
 	default:
-		fail(fmt.Errorf("unknown mode %q: must be throughput, replay, paced or mixed", mode))
+		fail(fmt.Errorf("unknown mode %q: must be throughput, replay, paced, mixed or snapshot", mode))
 	}
 }
 

@@ -84,7 +84,7 @@ final class GoStore implements Store {
             throws IOException {
         this.kind = kind;
         this.size = size;
-        List<URI> loopback = freeUrls();
+        List<URI> loopback = SidecarProcess.peerUrls(MEMBERS, kind == StoreKind.GO_SIDECAR_TLS);
         peerUrls = link == null ? loopback : onLink(loopback, link::dialUrl);
         listenUrls = link == null ? loopback : onLink(loopback, link::listenUrl);
         program = build(kind);
@@ -92,7 +92,7 @@ final class GoStore implements Store {
         try {
             long start = System.nanoTime();
             switch (kind) {
-                case GO_SIDECAR, GO_SIDECAR_UNMERGED, HASHICORP_SIDECAR ->
+                case GO_SIDECAR, GO_SIDECAR_TLS, GO_SIDECAR_UNMERGED, HASHICORP_SIDECAR ->
                     startWithSidecars(Objects.requireNonNull(launcher), link != null);
                 case GO_HAPROXY -> startWithHaproxy();
                 case GO_ETCD_MERGED -> startWithoutProxies("etcd-merged");

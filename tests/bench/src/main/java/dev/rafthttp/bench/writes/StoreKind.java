@@ -20,6 +20,9 @@ public enum StoreKind {
     GO_HAPROXY("HAProxy"),
     /** One sidecar per member, which is the store's normal configuration. */
     GO_SIDECAR("sidecars"),
+    /** Sidecars with mutual TLS between them. */
+    GO_SIDECAR_TLS("sidecars, TLS"),
+
     GO_SIDECAR_UNMERGED("sidecars, unmerged"),
     /** A transport that sends each message directly to the peer in its own HTTP request. */
     GO_POST("POST per message"),
@@ -43,7 +46,7 @@ public enum StoreKind {
     }
 
     public boolean hasSidecars() {
-        return this == GO_SIDECAR || this == GO_SIDECAR_UNMERGED || this == HASHICORP_SIDECAR;
+        return this == GO_SIDECAR || this == GO_SIDECAR_TLS || this == GO_SIDECAR_UNMERGED || this == HASHICORP_SIDECAR;
     }
 
     public boolean isHashicorp() {
