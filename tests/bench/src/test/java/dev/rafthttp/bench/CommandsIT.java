@@ -40,23 +40,24 @@ class CommandsIT {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Sidecars need a nested Maven build.
     void shouldPrintThroughputResult(Carrier carrier) {
-        int status = run(("throughput --runs 1 --warm-up 0 --count 300 --window 16 --entries 2 --transport " + carrier)
-                .split(" "));
+        int status =
+                run(("throughput --runs 1 --warm-up 0 --seconds 0.1 --window 16 --entries 2 --transport " + carrier)
+                        .split(" "));
 
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
         assertThat(out.toString().strip())
-                .matches(carrier + " size=128 entries=2 n=300  \\d+ msg/s  [\\d.]+ MB/s  cpu [\\d.]+ us/msg" + WIRE);
+                .matches(carrier + " size=128 entries=2 n=\\d+  \\d+ msg/s  [\\d.]+ MB/s  cpu [\\d.]+ us/msg" + WIRE);
     }
 
     @ParameterizedTest
     @CsvSource({
-        "replay --peer-compression zstd, replay n=300  \\d+ msg/s",
+        "replay --peer-compression zstd, replay n=\\d+  \\d+ msg/s",
         "throughput --random --peer-compression zstd --peer-checksums off, size=128 .* MB/s",
         "throughput --callback-executor --proposals, size=128 .* MB/s",
         "throughput --callback-executor --groups 64, size=128 .* MB/s"
     })
     void shouldPrintResultWithOptions(String command, String line) {
-        int status = run((command + " --runs 1 --warm-up 0 --count 300").split(" "));
+        int status = run((command + " --runs 1 --warm-up 0 --seconds 0.1").split(" "));
 
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
         assertThat(out.toString().strip()).matches("rafthttp " + line + "  cpu [\\d.]+ us/msg" + WIRE);
@@ -65,7 +66,7 @@ class CommandsIT {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Sidecars need a nested Maven build.
     void shouldPrintLatencyAndRatesInMixedMode(Carrier carrier) {
-        int status = run(("mixed --runs 1 --warm-up 0 --size 100000 --count 300 --transport " + carrier).split(" "));
+        int status = run(("mixed --runs 1 --warm-up 0 --size 100000 --seconds 0.1 --transport " + carrier).split(" "));
 
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
         assertThat(out.toString().strip())
@@ -85,7 +86,7 @@ class CommandsIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"throughput --count 10", "peers --to 2 --factor 2 --count 10"})
+    @ValueSource(strings = {"throughput --seconds 0.1", "peers --to 2 --factor 2 --count 10"})
     void shouldStartOneRunPerInputLine(String command) {
         InputStream own = System.in;
         System.setIn(new ByteArrayInputStream("\n\n".getBytes(StandardCharsets.US_ASCII)));
@@ -177,7 +178,7 @@ class CommandsIT {
         "throughput --transport pigeon, pigeon",
         "replay --transport tcp --peer-compression zstd, cannot be used with --transport tcp",
         "paced --rate 0, --rate must be at least 1",
-        "mixed --count 0, --count must be at least 1",
+        "mixed --seconds 0, --seconds must be greater than 0",
         "peers --from 3 --to 2, --to must be at least 3",
         "compare --rounds 0, --rounds must be at least 1",
         "compare --scenario nothing, nothing",
