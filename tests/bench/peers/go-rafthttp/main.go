@@ -331,7 +331,8 @@ func main() {
 	raftGoroutine := flags.Bool("raft-goroutine", false,
 		"hand each message to one goroutine over a channel, as raft.Node.Step does")
 	proposals := flags.Bool("proposals", false, "send MsgProp instead of MsgApp, as a follower does")
-	tlsDir := flags.String("tls", "", "directory containing member.pem, member.key and ca.pem; enables mutual TLS")
+	hasTLS := flags.Bool("tls", false, "use mutual TLS")
+	certDir := flags.String("certificates", ".", "directory containing member.pem, member.key and ca.pem")
 	file := flags.String("file", "", "file to send as a snapshot; it is received in the same directory")
 	fail(flags.Parse(args))
 
@@ -345,8 +346,12 @@ func main() {
 	if mode == "paced" || mode == "mixed" {
 		to.latencies = make([]int64, 0, 1<<20)
 	}
-	t1, u1 := listen(sender, newNode(app), *tlsDir, "")
-	t2, u2 := listen(receiver, to, *tlsDir, filepath.Dir(*file))
+	tlsDir := ""
+	if *hasTLS {
+		tlsDir = *certDir
+	}
+	t1, u1 := listen(sender, newNode(app), tlsDir, "")
+	t2, u2 := listen(receiver, to, tlsDir, filepath.Dir(*file))
 	t1.AddPeer(receiver, []string{u2})
 	t2.AddPeer(sender, []string{u1})
 	// Sleep because etcd does not signal when its streams are attached.

@@ -101,8 +101,7 @@ final class GoStore implements Store {
                 default -> startWithoutProxies("etcd");
             }
             awaitLeader();
-            Sample elected = Sample.EMPTY.with(Figure.START_SECONDS, (System.nanoTime() - start) / 1e9);
-            startup = proxies.isEmpty() ? elected : elected.with(Figure.START_CPU, cpuNanos(proxies) / 1e9 / MEMBERS);
+            startup = Sample.EMPTY.with(Figure.START_SECONDS, (System.nanoTime() - start) / 1e9);
         } catch (IOException | RuntimeException e) {
             stop();
             directory.close();
@@ -111,7 +110,7 @@ final class GoStore implements Store {
     }
 
     /** Builds the store. {@code store.mod} replaces the sidecar client with the alternative transports. */
-    private static Path build(StoreKind kind) {
+    static Path build(StoreKind kind) {
         Path sources = Checkout.resolve(kind.isHashicorp() ? "examples/hashicorp-raft" : "examples/etcd-raft");
         Path program = Checkout.resolve("tests/bench/target/" + kind);
         Path module = kind.hasSidecars() || kind.isHashicorp()

@@ -21,7 +21,7 @@ public enum StoreKind {
     /** One sidecar per member, which is the store's normal configuration. */
     GO_SIDECAR("sidecars"),
     /** Sidecars with mutual TLS between them. */
-    GO_SIDECAR_TLS("sidecars, TLS"),
+    GO_SIDECAR_TLS("sidecars with TLS"),
 
     GO_SIDECAR_UNMERGED("sidecars, unmerged"),
     /** A transport that sends each message directly to the peer in its own HTTP request. */
@@ -41,7 +41,7 @@ public enum StoreKind {
     }
 
     /** Returns the column heading. */
-    String title() {
+    public String title() {
         return title;
     }
 
@@ -49,13 +49,18 @@ public enum StoreKind {
         return this == GO_SIDECAR || this == GO_SIDECAR_TLS || this == GO_SIDECAR_UNMERGED || this == HASHICORP_SIDECAR;
     }
 
-    public boolean isHashicorp() {
+    boolean isHashicorp() {
         return this == HASHICORP_TCP || this == HASHICORP_SIDECAR;
     }
 
     /** Returns whether the store uses a JVM and therefore needs a warm-up. */
     boolean hasJvm() {
         return hasSidecars() || this == MICRORAFT || this == MICRORAFT_GRPC;
+    }
+
+    /** Builds the program of a Go store. */
+    public void build() {
+        GoStore.build(this);
     }
 
     /**
