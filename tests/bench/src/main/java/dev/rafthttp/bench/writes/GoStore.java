@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 final class GoStore implements Store {
     private static final int MEMBERS = 3;
     private static final int NO_LEADER = -1;
-    private static final Duration ELECTION_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration ELECTION_TIMEOUT = Duration.ofMinutes(3);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
     private static final Pattern LEADER = Pattern.compile("\"leader\": \"([1-9])\"");
     private static final Pattern APPLIED = Pattern.compile("\"applied\": (\\d+)");
