@@ -66,9 +66,8 @@
     </dependency>
     <!-- Used only as a benchmark baseline. No other module may depend on it. -->
     <dependency>
-      <!-- The transport that gRPC recommends. It includes BoringSSL. -->
       <groupId>io.grpc</groupId>
-      <artifactId>grpc-netty-shaded</artifactId>
+      <artifactId>grpc-netty</artifactId>
       <version>${grpc.version}</version>
     </dependency>
     <dependency>

@@ -15,7 +15,6 @@ import picocli.CommandLine.Parameters;
             Replay.class,
             Paced.class,
             Mixed.class,
-            Snapshots.class,
             Peers.class,
             Writes.class,
             Wan.class,

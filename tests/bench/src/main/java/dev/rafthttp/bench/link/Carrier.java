@@ -19,14 +19,13 @@ public enum Carrier {
      * Opens both ends of a link.
      *
      * @param received receives each message on the reader thread
-     * @param hasTls whether to use mutual TLS, which {@link #TCP} does not support
      */
-    public Link open(Consumer<Message> received, boolean hasTls) {
+    public Link open(Consumer<Message> received) {
         return switch (this) {
-            case RAFTHTTP -> RafthttpLink.pair(received, hasTls, 0, builder -> {});
-            case GRPC -> new GrpcLink(received, hasTls);
+            case RAFTHTTP -> RafthttpLink.pair(received, 0, builder -> {});
+            case GRPC -> new GrpcLink(received);
             case TCP -> new TcpLink(received);
-            case SIDECAR -> new SidecarLink(received, hasTls);
+            case SIDECAR -> new SidecarLink(received);
         };
     }
 

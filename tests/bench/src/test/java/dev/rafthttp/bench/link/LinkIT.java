@@ -11,17 +11,17 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Verifies that every transport delivers messages unchanged, so that the benchmarks compare equal work. */
 @Tag("bench")
 class LinkIT {
     @ParameterizedTest
-    @CsvSource({"RAFTHTTP, false", "RAFTHTTP, true", "GRPC, false", "GRPC, true", "TCP, false"})
-    void shouldDeliverMessagesUnchangedAndInOrder(Carrier carrier, boolean hasTls) {
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Sidecars need a nested Maven build.
+    void shouldDeliverMessagesUnchangedAndInOrder(Carrier carrier) {
         Queue<Message> received = new ConcurrentLinkedQueue<>();
         List<Message> sent = new ArrayList<>();
-        try (Link link = carrier.open(received::add, hasTls)) {
+        try (Link link = carrier.open(received::add)) {
             for (int size : new int[] {8, 128, 100_000}) {
                 MsgApps messages = new MsgApps(Link.RECEIVER, 3, size);
                 for (int i = 0; i < 20; i++) {
