@@ -1,7 +1,6 @@
 package dev.rafthttp.sidecarclient;
 
 import dev.rafthttp.RaftTransportException;
-import java.lang.ref.Reference;
 import java.util.function.Consumer;
 
 /**
@@ -49,7 +48,7 @@ final class Supervisor {
     private void stopWhenHeapAllows(Throwable cause) {
         while (true) {
             try {
-                Reference.reachabilityFence(new byte[HEADROOM_BYTES]);
+                byte[] unusedProbe = new byte[HEADROOM_BYTES];
                 stop.accept(new ClientFailedException(cause));
                 return;
             } catch (OutOfMemoryError stillFull) {

@@ -76,8 +76,8 @@ public final class MicroRaftGroups implements AutoCloseable {
         unknownGroups = builder.unknownGroups;
         onFailure = builder.onFailure;
         MemberId id = builder.local.id();
-        link = builder.links.build(new LinkOptions.Owner(
-                new Receiver(), options -> options.groups(true), this::onDraining, onFailure::accept));
+        link = builder.links.build(
+                new LinkOptions.Owner(new Receiver(), options -> options.groups(true), this::onDraining, onFailure));
         host = new GroupReplica.Host(id, link.transport(), operations, builder.memberOf, ConcurrentHashMap.newKeySet());
         threads = IntStream.range(0, builder.threads)
                 .mapToObj(i -> Executors.newSingleThreadScheduledExecutor(

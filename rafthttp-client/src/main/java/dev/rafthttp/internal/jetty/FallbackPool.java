@@ -6,7 +6,7 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
 /** Jetty's pool, with daemon threads, but it {@linkplain FallbackExecutor rejects no task}, even once it stops. */
 public class FallbackPool extends QueuedThreadPool {
-    private final Executor tasks = new FallbackExecutor(this::enqueue, this::newThread);
+    private final Executor tasks = new FallbackExecutor(this::enqueue, this);
 
     /** @param name the prefix of the threads' names */
     public FallbackPool(String name) {
