@@ -123,13 +123,21 @@ final class PeerTable implements PeerRegistry {
     void add(MemberId id, List<URI> urls, Dialect dialect, boolean remote) {
         validate(id, urls, dialect);
         removed.remove(id);
-        PeerConnections promoted = remote ? null : promote(id, urls, dialect);
+        if (isKept(id, remote)) {
+            return;
+        }
+        PeerConnections added = connect(id, urls, dialect, remote);
+        PeerConnections promoted;
+        Insertion insertion;
+        // A remote that registered between these two steps would be replaced, and lose its streams.
+        synchronized (this) {
+            promoted = remote ? null : promote(id, urls, dialect);
+            insertion = promoted == null ? insert(added) : Insertion.NONE;
+        }
+        activate(added, insertion);
         if (promoted != null) {
             promoted.promoted();
             LOG.info("added peer {} at {}, which was a remote", id, urls);
-        } else if (!isKept(id, remote)) {
-            PeerConnections added = connect(id, urls, dialect, remote);
-            activate(added, insert(added));
         }
     }
 
@@ -228,12 +236,14 @@ final class PeerTable implements PeerRegistry {
     }
 
     private record Insertion(
-            boolean succeeded, boolean running, @Nullable PeerConnections replaced) {}
+            boolean succeeded, boolean running, @Nullable PeerConnections replaced) {
+        static final Insertion NONE = new Insertion(false, false, null);
+    }
 
     private synchronized Insertion insert(PeerConnections added) {
         Peer peer = added.peer();
         if (state == State.CLOSED || isKept(peer.id(), peer.isRemote())) {
-            return new Insertion(false, false, null);
+            return Insertion.NONE;
         }
         if (!peer.isRemote()) {
             countPeer();

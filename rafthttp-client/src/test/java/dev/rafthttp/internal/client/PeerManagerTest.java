@@ -26,6 +26,7 @@ import dev.rafthttp.PeerStatus;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.TestConfig;
+import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
@@ -541,6 +542,24 @@ class PeerManagerTest {
         manager.close();
 
         assertThat(reports.snapshots()).hasSize(20).containsOnly(SnapshotStatus.FAILURE);
+    }
+
+    @Test
+    void shouldKeepRemoteThatRegistersWhileItIsAddedAsPeer() {
+        List<URI> urls = List.of(Transports.NOWHERE);
+        try (SendingTransport transport = Transports.started(config(), new Reports(), Transports.NOWHERE)) {
+            PeerTable table = transport.peers();
+            MemberId id = new MemberId(7);
+            for (int round = 0; round < 300; round++) {
+                CompletableFuture<Void> added = CompletableFuture.runAsync(() -> transport.addPeer(id, urls));
+                table.registerRemote(id, urls, Dialect.PUSH, false);
+                Peer sender = table.require(id);
+                added.join();
+
+                assertThat(table.require(id)).isSameAs(sender);
+                transport.setPeers(Map.of());
+            }
+        }
     }
 
     @Test
