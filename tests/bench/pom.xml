@@ -66,8 +66,9 @@
     </dependency>
     <!-- Used only as a benchmark baseline. No other module may depend on it. -->
     <dependency>
+      <!-- The transport that gRPC recommends. It includes BoringSSL. -->
       <groupId>io.grpc</groupId>
-      <artifactId>grpc-netty</artifactId>
+      <artifactId>grpc-netty-shaded</artifactId>
       <version>${grpc.version}</version>
     </dependency>
     <dependency>

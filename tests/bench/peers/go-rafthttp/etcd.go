@@ -2,11 +2,13 @@ package main
 
 import (
 	"context"
+	"io"
 	"strconv"
 	"time"
 
 	"go.etcd.io/etcd/client/pkg/v3/types"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/rafthttp"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/snap"
 	stats "go.etcd.io/etcd/server/v3/etcdserver/api/v2stats"
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -44,12 +46,22 @@ func (raftNode) IsIDRemoved(uint64) bool                    { return false }
 func (raftNode) ReportUnreachable(uint64)                   {}
 func (raftNode) ReportSnapshot(uint64, raft.SnapshotStatus) {}
 
-func newTransport(id uint64, n *node) transport {
+func newTransport(id uint64, n *node, snapshotDir string) transport {
 	log := zap.NewNop()
 	return &rafthttp.Transport{
 		Logger: log, ID: types.ID(id), ClusterID: 1, Raft: raftNode{n}, DialTimeout: time.Second,
 		ServerStats: stats.NewServerStats("", ""), LeaderStats: stats.NewLeaderStats(log, strconv.FormatUint(id, 16)),
+		Snapshotter: snap.New(log, snapshotDir),
 	}
+}
+
+// sendSnapshot waits for the end of the transfer, and returns whether it succeeded.
+func sendSnapshot(t transport, index uint64, data io.ReadCloser, size int64) bool {
+	from, to, term := uint64(sender), uint64(receiver), uint64(1)
+	m := snap.NewMessage(&raftpb.Message{Type: raftpb.MsgSnap.Enum(), From: &from, To: &to, Term: &term,
+		Snapshot: &raftpb.Snapshot{Metadata: &raftpb.SnapshotMetadata{Term: &term, Index: &index}}}, data, size)
+	t.SendSnapshot(m)
+	return <-m.CloseNotify()
 }
 
 func newMsgApp(first uint64, count, size int, at int64) message {

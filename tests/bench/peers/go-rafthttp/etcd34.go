@@ -7,9 +7,11 @@ package main
 
 import (
 	"context"
+	"io"
 	"time"
 
 	"go.etcd.io/etcd/etcdserver/api/rafthttp"
+	"go.etcd.io/etcd/etcdserver/api/snap"
 	stats "go.etcd.io/etcd/etcdserver/api/v2stats"
 	"go.etcd.io/etcd/pkg/types"
 	"go.etcd.io/etcd/raft"
@@ -46,11 +48,20 @@ func (raftNode) IsIDRemoved(uint64) bool                    { return false }
 func (raftNode) ReportUnreachable(uint64)                   {}
 func (raftNode) ReportSnapshot(uint64, raft.SnapshotStatus) {}
 
-func newTransport(id uint64, n *node) transport {
+func newTransport(id uint64, n *node, snapshotDir string) transport {
 	return &rafthttp.Transport{
 		ID: types.ID(id), ClusterID: 1, Raft: raftNode{n}, DialTimeout: time.Second,
 		ServerStats: stats.NewServerStats("", ""), LeaderStats: stats.NewLeaderStats(types.ID(id).String()),
+		Snapshotter: snap.New(nil, snapshotDir),
 	}
+}
+
+// sendSnapshot waits for the end of the transfer, and returns whether it succeeded.
+func sendSnapshot(t transport, index uint64, data io.ReadCloser, size int64) bool {
+	m := snap.NewMessage(raftpb.Message{Type: raftpb.MsgSnap, From: sender, To: receiver, Term: 1,
+		Snapshot: raftpb.Snapshot{Metadata: raftpb.SnapshotMetadata{Term: 1, Index: index}}}, data, size)
+	t.SendSnapshot(*m)
+	return <-m.CloseNotify()
 }
 
 func newMsgApp(first uint64, count, size int, at int64) message {

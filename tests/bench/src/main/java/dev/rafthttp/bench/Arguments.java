@@ -13,10 +13,9 @@ final class Arguments {
         }
     }
 
-    static void within(CommandLine command, String option, long value, long min, long max) {
-        if (value < min || value > max) {
-            throw new ParameterException(
-                    command, option + " must be between " + min + " and " + max + " (got " + value + ")");
+    static void positive(CommandLine command, String option, double value) {
+        if (value <= 0) {
+            throw new ParameterException(command, option + " must be greater than 0 (got " + value + ")");
         }
     }
 }

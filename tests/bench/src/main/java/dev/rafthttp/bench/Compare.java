@@ -1,21 +1,15 @@
 package dev.rafthttp.bench;
 
-import dev.rafthttp.bench.compare.Comparison;
-import dev.rafthttp.bench.compare.GoPeer;
-import dev.rafthttp.bench.compare.Program;
+import dev.rafthttp.bench.compare.Contender;
 import dev.rafthttp.bench.compare.Runner;
 import dev.rafthttp.bench.compare.Scenario;
-import dev.rafthttp.bench.compare.SlowLink;
-import dev.rafthttp.bench.compare.Variant;
-import dev.rafthttp.bench.link.Carrier;
+import dev.rafthttp.bench.measure.Host;
+import dev.rafthttp.bench.measure.Table;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -23,22 +17,18 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Runs rafthttp and alternative transports in turn, each in its own process, and prints medians and ratios. */
+/** Runs rafthttp and alternative transports in turn, each in its own process, and prints medians, ranges and ratios. */
 @Command(
         name = "compare",
-        description = "Compare rafthttp with other transports and print medians and ratios as Markdown.",
+        description = "Compare rafthttp with other transports and print medians, ranges and ratios as Markdown.",
         mixinStandardHelpOptions = true)
 final class Compare implements Callable<Integer> {
-    private static final List<String> PEERS = Stream.concat(
-                    Stream.of(GoPeer.NEWEST, GoPeer.V3_4, Carrier.GRPC, Carrier.TCP), Stream.of(Variant.values()))
-            .map(Object::toString)
-            .toList();
 
     @Spec
     private CommandSpec spec;
 
-    @Option(names = "--rounds", description = "number of rounds (default 15)")
-    private @Nullable Integer requestedRounds;
+    @Option(names = "--rounds", description = "number of rounds (default ${DEFAULT-VALUE})")
+    private int rounds = 5;
 
     @Option(
             names = "--scenario",
@@ -47,21 +37,16 @@ final class Compare implements Callable<Integer> {
     private List<Scenario> scenarios = List.of(Scenario.values());
 
     @Option(
-            names = "--peers",
+            names = "--contenders",
             split = ",",
-            description = "comma-separated transports to compare with: go, go-3.4, grpc, tcp, executor,"
-                    + " executor-proposals, executor-groups, go-executor, go-executor-proposals, no-checksums,"
-                    + " no-compression, or none (default all)")
-    private List<String> peers = PEERS;
-
-    @Option(names = "--short", description = "run 5 rounds instead of 15, unless --rounds is set")
-    private boolean shortRun;
+            description = "comma-separated contenders: ${COMPLETION-CANDIDATES} (default all of each scenario)")
+    private List<Contender> contenders = List.of(Contender.values());
 
     @Option(
             names = "--java-options",
             split = " ",
-            description = "space-separated JVM options (default -Xmx2g -XX:+UseParallelGC)")
-    private List<String> javaOptions = List.of("-Xmx2g", "-XX:+UseParallelGC");
+            description = "space-separated JVM options (default -Xmx256m -XX:+UseSerialGC)")
+    private List<String> javaOptions = Runner.JAVA_OPTIONS;
 
     @Option(names = "--capture", paramLabel = "FILE", description = Replay.CAPTURE)
     private @Nullable Path capture;
@@ -71,40 +56,35 @@ final class Compare implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        int rounds = Objects.requireNonNullElse(requestedRounds, shortRun ? 5 : 15);
         Arguments.atLeast(spec.commandLine(), "--rounds", rounds, 1);
+        List<Scenario> selected = scenarios.stream()
+                .filter(scenario -> !contendersIn(scenario).isEmpty())
+                .toList();
+        if (selected.isEmpty()) {
+            throw new ParameterException(
+                    spec.commandLine(), "none of the contenders " + contenders + " runs the scenarios " + scenarios);
+        }
+        PrintWriter err = spec.commandLine().getErr();
+        Runner runner = new Runner(javaOptions, rounds, capture, quick, new Host(err), err);
+        for (Scenario scenario : selected) {
+            runner.prepare(scenario, contendersIn(scenario));
+        }
         PrintWriter out = spec.commandLine().getOut();
-        List<String> others = peers.equals(List.of("none")) ? List.of() : peers;
-        checkPeers(others);
-        Runner runner = new Runner(
-                javaOptions, rounds, capture, quick, spec.commandLine().getErr());
-        List<Program> programs = runner.programs(scenarios, others);
-        List<String> names = programs.stream().map(Program::name).toList();
-
-        out.printf("%s; %s%n%n", runner.machine(programs), command());
-        out.println(Comparison.header(names));
-        out.flush();
-        for (Scenario scenario : scenarios) {
-            Optional<String> unavailableReason =
-                    scenario.hasSlowLink() ? SlowLink.unavailableReason() : Optional.empty();
-            if (unavailableReason.isPresent()) {
-                spec.commandLine().getErr().println(scenario + " skipped: " + unavailableReason.get());
-                continue;
-            }
-            out.print(runner.run(scenario, programs).rows());
+        out.printf("%s, %s; %s%n", Runner.machine(), runner.java(), command());
+        for (Scenario scenario : selected) {
+            List<Contender> all = contendersIn(scenario);
+            List<Table.Ratio> ratios = all.stream()
+                    .skip(1)
+                    .map(other -> new Table.Ratio(all.get(0).title(), other.title()))
+                    .toList();
+            out.printf("%n%s", runner.run(scenario, all).markdown(scenario.title(), ratios));
             out.flush();
         }
         return 0;
     }
 
-    private void checkPeers(List<String> others) {
-        for (String peer : others) {
-            if (!PEERS.contains(peer)) {
-                throw new ParameterException(
-                        spec.commandLine(),
-                        "invalid value '" + peer + "' for --peers: must be one of " + String.join(", ", PEERS));
-            }
-        }
+    private List<Contender> contendersIn(Scenario scenario) {
+        return scenario.contenders().stream().filter(contenders::contains).toList();
     }
 
     private String command() {

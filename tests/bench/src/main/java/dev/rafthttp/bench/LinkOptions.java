@@ -5,6 +5,7 @@ import dev.rafthttp.bench.link.Carrier;
 import dev.rafthttp.bench.link.Link;
 import dev.rafthttp.bench.link.RafthttpLink;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.transport.JettyRaftTransport;
 import dev.rafthttp.zstd.ZstdCompression;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
@@ -19,12 +20,15 @@ final class LinkOptions {
             description = "transport to measure: ${COMPLETION-CANDIDATES} (default ${DEFAULT-VALUE})")
     private Carrier carrier = Carrier.RAFTHTTP;
 
+    @Option(names = "--tls", description = "use mutual TLS")
+    private boolean hasTls;
+
     @Option(names = "--peer-compression", description = "rafthttp compression: off or zstd (default off)")
     private Algorithm compression = Algorithm.OFF;
 
     @Option(
             names = "--peer-checksums",
-            description = "rafthttp checksums: auto, on or off (default auto, which enables checksums)")
+            description = "rafthttp checksums: auto, on or off (default auto, which enables them without TLS)")
     private Checksums checksums = Checksums.AUTO;
 
     @Option(
@@ -42,6 +46,9 @@ final class LinkOptions {
 
     void check(CommandLine command) {
         Arguments.atLeast(command, "--groups", groups, 0);
+        if (hasTls && carrier == Carrier.TCP) {
+            throw new ParameterException(command, "--tls cannot be used with --transport " + carrier);
+        }
         if (carrier != Carrier.RAFTHTTP
                 && (compression != Algorithm.OFF || checksums != Checksums.AUTO || hasCallbackExecutor || groups > 0)) {
             throw new ParameterException(
@@ -58,10 +65,13 @@ final class LinkOptions {
 
     /** Opens the configured link. See {@link Carrier#open}. */
     Link open(Consumer<Message> received) {
-        if (carrier != Carrier.RAFTHTTP) {
-            return carrier.open(received);
-        }
-        return RafthttpLink.pair(received, groups, builder -> {
+        return carrier == Carrier.RAFTHTTP ? openRafthttp(received, builder -> {}) : carrier.open(received, hasTls);
+    }
+
+    /** Opens a rafthttp link, with further settings for both transports. */
+    RafthttpLink openRafthttp(Consumer<Message> received, Consumer<JettyRaftTransport.Builder> settings) {
+        return RafthttpLink.pair(received, hasTls, groups, builder -> {
+            settings.accept(builder);
             builder.checksums(checksums).groups(groups > 0);
             if (hasCallbackExecutor) {
                 builder.callbackExecutor(Executors.newSingleThreadExecutor(LinkOptions::newRaftThread));

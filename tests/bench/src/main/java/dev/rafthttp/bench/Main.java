@@ -15,6 +15,7 @@ import picocli.CommandLine.Parameters;
             Replay.class,
             Paced.class,
             Mixed.class,
+            Snapshots.class,
             Peers.class,
             Writes.class,
             Wan.class,

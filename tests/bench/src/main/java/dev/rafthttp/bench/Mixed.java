@@ -36,8 +36,8 @@ final class Mixed implements Callable<Integer> {
     @Option(names = "--rate", description = "heartbeats per second (default ${DEFAULT-VALUE})")
     private int rate = 200;
 
-    @Option(names = "--count", description = "MsgApps per run (default ${DEFAULT-VALUE})")
-    private long count = 10_000;
+    @Option(names = "--seconds", description = "duration of a run in seconds (default ${DEFAULT-VALUE})")
+    private double seconds = 3;
 
     @Option(names = "--window", description = "maximum MsgApps in flight (default ${DEFAULT-VALUE})")
     private long window = 32;
@@ -46,7 +46,7 @@ final class Mixed implements Callable<Integer> {
     public Integer call() throws InterruptedException, ExecutionException {
         load.check(spec.commandLine());
         Arguments.atLeast(spec.commandLine(), "--rate", rate, 1);
-        Arguments.atLeast(spec.commandLine(), "--count", count, 1);
+        Arguments.positive(spec.commandLine(), "--seconds", seconds);
         Arguments.atLeast(spec.commandLine(), "--window", window, 1);
         Arrivals received = new Arrivals();
         PacedLoad heartbeats = new PacedLoad(rate);
@@ -59,7 +59,16 @@ final class Mixed implements Callable<Integer> {
             }
         })) {
             MsgApps messages = new MsgApps(Link.RECEIVER, 1, load.size());
-            run(link, new WindowedLoad(link, messages::next, received, window), heartbeats, other);
+            WindowedLoad msgApps = new WindowedLoad(link, messages::next, received, window);
+            // Include the heartbeats, or the first run would measure the compilation of their path.
+            for (int i = 0; i < load.warmUpSeconds(); i++) {
+                measure(link, heartbeats, other.submit(() -> msgApps.run(1)));
+            }
+            PrintWriter out = spec.commandLine().getOut();
+            while (load.runs().next(out)) {
+                out.println(measure(link, heartbeats, other.submit(() -> msgApps.run(seconds))));
+                out.flush();
+            }
         } finally {
             other.shutdown();
             other.awaitTermination(1, TimeUnit.SECONDS);
@@ -67,16 +76,12 @@ final class Mixed implements Callable<Integer> {
         return 0;
     }
 
-    private void run(Link link, WindowedLoad msgApps, PacedLoad heartbeats, ExecutorService other)
+    /** Sends heartbeats until the concurrent MsgApps have arrived, and returns the result line. */
+    private String measure(Link link, PacedLoad heartbeats, Future<WindowedLoad.Run> msgApps)
             throws InterruptedException, ExecutionException {
-        PrintWriter out = spec.commandLine().getOut();
-        msgApps.warmUp(count, load.warmUpSeconds());
-        while (load.runs().next(out)) {
-            Future<Double> saturation = other.submit(() -> msgApps.run(count));
-            Histogram histogram = heartbeats.run(link::send, MsgApps::heartbeat, () -> !saturation.isDone());
-            out.println(Lines.latency(load.carrier() + " mixed", load.size(), rate, histogram) + "  "
-                    + Lines.rates(count, load.size(), saturation.get()));
-            out.flush();
-        }
+        Histogram histogram = heartbeats.run(link::send, MsgApps::heartbeat, () -> !msgApps.isDone());
+        WindowedLoad.Run run = msgApps.get();
+        return Lines.latency(load.carrier() + " mixed", load.size(), rate, histogram) + "  "
+                + Lines.rates(run.count(), load.size(), run.seconds());
     }
 }

@@ -58,7 +58,7 @@ final class Paced implements Callable<Integer> {
             MsgApps messages = new MsgApps(Link.RECEIVER, 1, load.size());
             // Warm up at full speed with one message in flight, so that the JIT quickly compiles the path of a single
             // message.
-            new WindowedLoad(link, messages::next, received, 1).warmUp(16, load.warmUpSeconds());
+            new WindowedLoad(link, messages::next, received, 1).warmUp(load.warmUpSeconds());
             Consumer<Message> sendAndFlush = message -> {
                 link.send(message);
                 link.flush();

@@ -39,10 +39,8 @@ final class Replay implements Callable<Integer> {
     @Option(names = "--capture", paramLabel = "FILE", description = CAPTURE)
     private @Nullable Path file;
 
-    @Option(
-            names = "--count",
-            description = "messages per run, repeating the capture as needed (default ${DEFAULT-VALUE})")
-    private long count = 100_000;
+    @Option(names = "--seconds", description = "duration of a run in seconds (default ${DEFAULT-VALUE})")
+    private double seconds = 3;
 
     @Option(names = "--window", description = "maximum messages in flight (default ${DEFAULT-VALUE})")
     private long window = 2_048;
@@ -55,7 +53,7 @@ final class Replay implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         transport.check(spec.commandLine());
         runs.check(spec.commandLine());
-        Arguments.atLeast(spec.commandLine(), "--count", count, 1);
+        Arguments.positive(spec.commandLine(), "--seconds", seconds);
         Arguments.atLeast(spec.commandLine(), "--window", window, 1);
         Arguments.atLeast(spec.commandLine(), "--warm-up", warmUpSeconds, 0);
         Capture capture = new Capture(file);
@@ -63,18 +61,18 @@ final class Replay implements Callable<Integer> {
         ProcessCpu cpu = new ProcessCpu();
         try (Link link = transport.open(message -> received.add())) {
             WindowedLoad sender = new WindowedLoad(link, nanos -> capture.next(), received, window);
-            sender.warmUp(count, warmUpSeconds);
+            sender.warmUp(warmUpSeconds);
             while (runs.next(out)) {
                 WireBytes wire = new WireBytes();
                 long before = cpu.nanos();
-                double seconds = sender.run(count);
+                WindowedLoad.Run run = sender.run(seconds);
                 out.println(Lines.format(
                         "%s replay n=%d  %.0f msg/s  cpu %.2f us/msg%s",
                         transport.carrier(),
-                        count,
-                        count / seconds,
-                        (cpu.nanos() - before) / 1e3 / count,
-                        wire.perMessage(count)));
+                        run.count(),
+                        run.count() / run.seconds(),
+                        (cpu.nanos() - before) / 1e3 / run.count(),
+                        wire.perMessage(run.count())));
                 out.flush();
             }
         }

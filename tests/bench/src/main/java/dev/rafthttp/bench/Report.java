@@ -1,209 +1,165 @@
 package dev.rafthttp.bench;
 
-import static dev.rafthttp.bench.report.Chart.Better.HIGHER;
-import static dev.rafthttp.bench.report.Chart.Better.LOWER;
-import static dev.rafthttp.bench.report.Chart.Kind.ALTERNATIVE;
-import static dev.rafthttp.bench.report.Chart.Kind.BASELINE;
-import static dev.rafthttp.bench.report.Chart.Kind.OURS;
+import static dev.rafthttp.bench.compare.Scenario.FIRST_SNAPSHOT;
+import static dev.rafthttp.bench.compare.Scenario.MIXED;
+import static dev.rafthttp.bench.compare.Scenario.PACED;
+import static dev.rafthttp.bench.compare.Scenario.REPLAY_100MBIT;
+import static dev.rafthttp.bench.compare.Scenario.SNAPSHOT;
+import static dev.rafthttp.bench.compare.Scenario.THROUGHPUT_128;
+import static dev.rafthttp.bench.compare.Scenario.THROUGHPUT_1M;
+import static dev.rafthttp.bench.writes.StoreKind.GO_ETCD;
+import static dev.rafthttp.bench.writes.StoreKind.GO_ETCD_MERGED;
+import static dev.rafthttp.bench.writes.StoreKind.GO_SIDECAR;
+import static dev.rafthttp.bench.writes.StoreKind.GO_SIDECAR_TLS;
+import static dev.rafthttp.bench.writes.StoreKind.HASHICORP_SIDECAR;
+import static dev.rafthttp.bench.writes.StoreKind.HASHICORP_TCP;
+import static dev.rafthttp.bench.writes.StoreKind.MICRORAFT;
+import static dev.rafthttp.bench.writes.StoreKind.MICRORAFT_GRPC;
 
-import dev.rafthttp.bench.compare.Comparison;
-import dev.rafthttp.bench.compare.Program;
 import dev.rafthttp.bench.compare.Runner;
 import dev.rafthttp.bench.compare.Scenario;
-import dev.rafthttp.bench.compare.SlowLink;
-import dev.rafthttp.bench.link.Carrier;
-import dev.rafthttp.bench.measure.Median;
-import dev.rafthttp.bench.measure.Metric;
-import dev.rafthttp.bench.report.Chart;
-import dev.rafthttp.bench.report.Chart.Bar;
+import dev.rafthttp.bench.link.SidecarProcess;
+import dev.rafthttp.bench.measure.Host;
+import dev.rafthttp.bench.measure.Lines;
+import dev.rafthttp.bench.measure.Table;
 import dev.rafthttp.bench.report.Page;
-import dev.rafthttp.bench.report.Summary;
-import dev.rafthttp.bench.writes.Figure;
+import dev.rafthttp.bench.report.Results;
 import dev.rafthttp.bench.writes.LogLocation;
 import dev.rafthttp.bench.writes.StoreKind;
+import dev.rafthttp.bench.writes.WanRuns;
 import dev.rafthttp.bench.writes.WriteRuns;
-import dev.rafthttp.bench.writes.WriteTable;
 import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.concurrent.Callable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Runs all benchmarks and generates the benchmark page. */
+/** Runs the published benchmarks, records their results, and generates the pages from that record. */
 @Command(
         name = "report",
         description =
-                "Run all benchmarks (about 30 minutes) and write docs/design/benchmarks.md and the README's table.",
+                "Run all benchmarks (about 25 minutes), and update the benchmark page, the README and the comparison.",
         mixinStandardHelpOptions = true)
 final class Report implements Callable<Integer> {
-    private static final List<String> PEERS = List.of(
-            "go",
-            "go-3.4",
-            "grpc",
-            "tcp",
-            "executor",
-            "executor-proposals",
-            "executor-groups",
-            "go-executor",
-            "go-executor-proposals",
-            "no-compression");
-
-    /** One heap for speed and for memory: that of our Compose files, with the launcher's collector. */
-    private static final List<String> JAVA_OPTIONS = List.of("-Xmx256m", "-XX:+UseSerialGC");
-
-    private static final int WRITERS = 64;
+    private static final List<Scenario> SCENARIOS =
+            List.of(THROUGHPUT_128, THROUGHPUT_1M, PACED, MIXED, REPLAY_100MBIT, SNAPSHOT, FIRST_SNAPSHOT);
+    private static final List<StoreKind> GO_STORES = List.of(GO_ETCD, GO_ETCD_MERGED, GO_SIDECAR, GO_SIDECAR_TLS);
+    private static final List<StoreKind> HASHICORP_STORES = List.of(HASHICORP_TCP, HASHICORP_SIDECAR);
+    private static final List<StoreKind> MICRORAFT_STORES = List.of(MICRORAFT, MICRORAFT_GRPC);
 
     @Spec
     private CommandSpec spec;
 
     @Option(names = "--rounds", description = "number of rounds (default ${DEFAULT-VALUE})")
-    private int rounds = 3;
+    private int rounds = 5;
 
-    @Option(names = "--out", paramLabel = "DIR", description = "documentation directory (default docs)")
-    private Path docs = Checkout.resolve("docs");
+    @Option(
+            names = "--out",
+            paramLabel = "DIR",
+            description = "directory for README.md and docs (default: this checkout)")
+    private Path out = Checkout.root();
 
     @Option(names = "--quick", description = "run a short smoke test; the results are not meaningful")
     private boolean quick;
 
-    private final List<Chart> charts = new ArrayList<>();
+    @Option(names = "--resume", description = "run only the benchmarks that " + Results.FILE + " lacks")
+    private boolean resume;
+
+    @Option(names = "--render-only", description = "measure nothing, and generate the pages from " + Results.FILE)
+    private boolean renderOnly;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Arguments.atLeast(spec.commandLine(), "--rounds", rounds, 1);
-        PrintWriter err = spec.commandLine().getErr();
-        Optional<String> unavailableReason = SlowLink.unavailableReason();
-        if (unavailableReason.isPresent()) {
-            err.println("cannot create the 100 Mbit/s link: " + unavailableReason.get());
-            return 1;
+        Arguments.atLeast(spec.commandLine(), "--rounds", rounds, 2);
+        Path record = out.resolve(Results.FILE);
+        if (!renderOnly) {
+            measure(record, spec.commandLine().getErr());
         }
-        String commit = Checkout.commit();
-        // Run this first, because it fails without root.
-        String wan = Wan.measure(rounds, quick, err);
-        Runner runner = new Runner(JAVA_OPTIONS, rounds, null, quick, err);
-        List<Program> programs = runner.programs(List.of(Scenario.PACED, Scenario.REPLAY), PEERS);
-        measureTransports(runner, programs);
-        measureMicroRaft(err);
-
-        String run = "Commit `" + commit + "`, " + runner.machine(programs) + ". " + Median.describe(rounds) + "."
-                + (quick ? " **Run with `--quick`: the results are not meaningful.**" : "");
-        String template = Files.readString(Checkout.resolve("tests/bench/src/main/templates/benchmarks.md.in"));
-        new Page(template, run, charts).write(docs);
-        Page.replaceSection(Page.fileIn(docs), "wan", wan);
-        int status = measureGoStore();
-        if (status == CommandLine.ExitCode.OK && Files.isSameFile(docs, Checkout.resolve("docs"))) {
-            Summary.update(Checkout.resolve(""));
+        for (Map.Entry<String, String> page : Page.render(Results.read(record)).entrySet()) {
+            Path file = out.resolve(page.getKey());
+            Files.createDirectories(file.getParent());
+            Files.writeString(file, page.getValue());
         }
-        return status;
+        return 0;
     }
 
-    private void measureTransports(Runner runner, List<Program> programs) throws IOException, InterruptedException {
-        Comparison small = runner.run(Scenario.THROUGHPUT_128, programs);
-        add("small", "Messages per second, 128 B entries", HIGHER, bars(small, Metric.MESSAGES, "rafthttp"));
-        add("small-cpu", "CPU per message at full speed, µs", LOWER, bars(small, Metric.CPU, "rafthttp"));
-        List<Bar> kinds = new ArrayList<>();
-        addBar(kinds, small, "executor", Metric.MESSAGES, "rafthttp, appends");
-        addBar(kinds, small, "executor-proposals", Metric.MESSAGES, "rafthttp, proposals");
-        addBar(kinds, small, "executor-groups", Metric.MESSAGES, "rafthttp, 64 groups");
-        addBar(kinds, small, "go-executor", Metric.MESSAGES, "etcd, appends");
-        addBar(kinds, small, "go-executor-proposals", Metric.MESSAGES, "etcd, proposals");
-        add("kinds", "Messages per second to one Raft thread, 128 B entries", HIGHER, kinds);
-        Comparison large = runner.run(Scenario.THROUGHPUT_1M, programs);
-        add("large", "MB per second, 1 MiB entries", HIGHER, bars(large, Metric.MEGABYTES, "rafthttp"));
-        Comparison paced = runner.run(Scenario.PACED, programs);
-        add("p50", "Median latency at 2,000 messages/s, µs", LOWER, bars(paced, Metric.P50, "rafthttp"));
-        add("p99", "p99 latency at 2,000 messages/s, µs", LOWER, bars(paced, Metric.P99, "rafthttp"));
-        add("paced-cpu", "CPU per message at 2,000 messages/s, µs", LOWER, bars(paced, Metric.CPU, "rafthttp"));
-        add("memory", "Peak resident memory at 2,000 messages/s, MiB", LOWER, memoryBars(paced));
-        Comparison mixed = runner.run(Scenario.MIXED, programs);
-        add("heartbeat", "p99 latency of heartbeats under load, µs", LOWER, bars(mixed, Metric.P99, "rafthttp"));
-        String zstd = "rafthttp with zstd";
-        Comparison replay = runner.run(Scenario.REPLAY, programs);
-        add("wire-cpu", "CPU per message, Kubernetes traffic, µs", LOWER, bars(replay, Metric.CPU, zstd));
-        // Measure the size on the slow link. On loopback, compression backs off for a varying part of the run.
-        Comparison slow = runner.run(Scenario.REPLAY_100MBIT, programs);
-        add("wire", "IP bytes per message at 100 Mbit/s", LOWER, bars(slow, Metric.WIRE, zstd));
-        add("slow-link", "Messages per second at 100 Mbit/s", HIGHER, bars(slow, Metric.MESSAGES, zstd));
-    }
-
-    private static List<Bar> memoryBars(Comparison paced) {
-        List<Bar> bars = new ArrayList<>();
-        addBar(bars, paced, "rafthttp", Metric.RESIDENT, "rafthttp");
-        addBar(bars, paced, "executor", Metric.RESIDENT, Summary.EXECUTOR);
-        paced.median("rafthttp", Carrier.SIDECAR, Metric.SIDECAR_RESIDENT)
-                .ifPresent(value -> bars.add(new Bar("one sidecar", OURS, value)));
-        bars.addAll(otherBars(paced, Metric.RESIDENT));
-        return bars;
-    }
-
-    private void measureMicroRaft(PrintWriter progress) throws IOException, InterruptedException {
-        WriteTable table = new WriteRuns(List.of(WRITERS), 128, 0, quick ? 0 : 15, quick ? 1 : 2, rounds, null)
-                .measure(List.of(StoreKind.MICRORAFT, StoreKind.MICRORAFT_GRPC), LogLocation.DISK, progress);
-        String phase = WriteRuns.phase(WRITERS);
-        add(
-                "store-java",
-                "Writes per second, MicroRaft store",
-                HIGHER,
-                List.of(
-                        new Bar("rafthttp", OURS, table.median(StoreKind.MICRORAFT, phase, Figure.WRITES)),
-                        new Bar("gRPC", ALTERNATIVE, table.median(StoreKind.MICRORAFT_GRPC, phase, Figure.WRITES))));
-    }
-
-    /**
-     * Runs the {@code writes} command and returns its exit status. The command updates its own section of the benchmark
-     * page.
-     */
-    private int measureGoStore() {
-        List<String> arguments = new ArrayList<>(List.of("--rounds=" + rounds, "--out=" + docs));
-        if (quick) {
-            arguments.addAll(List.of("--first=1", "--warm-up=0", "--seconds=1"));
+    /** Runs the benchmarks. The record is saved after each, so that a failure loses only one. */
+    private void measure(Path record, PrintWriter progress) throws IOException, InterruptedException {
+        long start = System.nanoTime();
+        Runner runner = new Runner(Runner.JAVA_OPTIONS, rounds, null, quick, new Host(progress), progress);
+        Results results = resume ? readEarlierRun(record, runner) : describeRun(runner);
+        Map<String, Host.Measurement<Table>> benchmarks = prepare(runner);
+        benchmarks.keySet().removeIf(results::hasTable);
+        Files.createDirectories(record.getParent());
+        for (Map.Entry<String, Host.Measurement<Table>> benchmark : benchmarks.entrySet()) {
+            progress.println(
+                    Lines.format("== %s, after %.0f s", benchmark.getKey(), (System.nanoTime() - start) / 1e9));
+            results.putTable(benchmark.getKey(), benchmark.getValue().run());
+            results.write(record);
         }
-        int status = new CommandLine(new Writes()).execute(arguments.toArray(String[]::new));
-        if (status != CommandLine.ExitCode.OK) {
-            return status;
+    }
+
+    private Results describeRun(Runner runner) throws IOException, InterruptedException {
+        Results results = new Results();
+        results.putFact("commit", Checkout.commit());
+        results.putFact("machine", Runner.machine());
+        results.putFact("java", runner.java());
+        results.putFact("etcd", Runner.etcd());
+        results.putFact("disk", LogLocation.DISK.title());
+        results.putFact("rounds", rounds + " rounds" + (quick ? " **with `--quick`, which are not meaningful**" : ""));
+        return results;
+    }
+
+    private Results readEarlierRun(Path record, Runner runner) throws IOException, InterruptedException {
+        Results earlier = Results.read(record);
+        Results current = describeRun(runner);
+        for (String fact : List.of("commit", "java", "rounds")) {
+            if (!earlier.fact(fact).equals(current.fact(fact))) {
+                throw new ParameterException(
+                        spec.commandLine(),
+                        Lines.format(
+                                "cannot resume: '%s' is %s in %s, but now %s",
+                                fact, earlier.fact(fact), record, current.fact(fact)));
+            }
         }
-        arguments.addAll(List.of("--stores=hashicorp-tcp,hashicorp-sidecar", "--writers=64", "--log=memory"));
-        return new CommandLine(new Writes()).execute(arguments.toArray(String[]::new));
+        return earlier;
     }
 
-    private void add(String id, String title, Chart.Better better, List<Bar> bars) {
-        charts.add(new Chart(id, title, better, bars));
+    /** Builds every contender, so that a missing one fails at once, and returns the benchmarks by name. */
+    private Map<String, Host.Measurement<Table>> prepare(Runner runner) throws IOException, InterruptedException {
+        Map<String, Host.Measurement<Table>> benchmarks = new LinkedHashMap<>();
+        for (Scenario scenario : SCENARIOS) {
+            runner.prepare(scenario, scenario.contenders());
+            benchmarks.put(scenario.toString(), () -> runner.run(scenario, scenario.contenders()));
+        }
+        WanRuns.checkLink();
+        GO_STORES.forEach(StoreKind::build);
+        HASHICORP_STORES.forEach(StoreKind::build);
+        Path launcher = SidecarProcess.install();
+
+        Host host = runner.host();
+        PrintWriter progress = runner.progress();
+        WriteRuns warm = writeRuns(List.of(64), 0, 25, launcher);
+        WriteRuns coldAndWarm = writeRuns(List.of(64, 1), quick ? 1 : 5, 40, launcher);
+        WanRuns wan = Wan.runs(Math.min(rounds, Wan.ROUNDS), quick, launcher);
+        benchmarks.put(Results.GO_STORE, () -> coldAndWarm.measure(GO_STORES, LogLocation.DISK, host, progress));
+        benchmarks.put(Results.MICRORAFT_STORE, () -> warm.measure(MICRORAFT_STORES, LogLocation.DISK, host, progress));
+        benchmarks.put(
+                Results.HASHICORP_STORE, () -> warm.measure(HASHICORP_STORES, LogLocation.MEMORY, host, progress));
+        benchmarks.put(Results.WAN, () -> wan.measure(host, progress));
+        return benchmarks;
     }
 
-    /** Returns one chart bar for each program that ran the scenario. */
-    private static List<Bar> bars(Comparison comparison, Metric metric, String ourLabel) {
-        List<Bar> bars = new ArrayList<>();
-        addBar(bars, comparison, "rafthttp", metric, ourLabel);
-        addBar(bars, comparison, "executor", metric, Summary.EXECUTOR);
-        addBar(bars, comparison, "no-compression", metric, "rafthttp");
-        comparison
-                .median("rafthttp", Carrier.SIDECAR, metric)
-                .ifPresent(value -> bars.add(new Bar("two sidecars", OURS, value)));
-        bars.addAll(otherBars(comparison, metric));
-        return bars;
-    }
-
-    private static List<Bar> otherBars(Comparison comparison, Metric metric) {
-        List<Bar> bars = new ArrayList<>();
-        addBar(bars, comparison, "go", metric, "etcd");
-        addBar(bars, comparison, "go-executor", metric, Summary.GOROUTINE);
-        addBar(bars, comparison, "go-3.4", metric, "etcd 3.4");
-        addBar(bars, comparison, "grpc", metric, "gRPC");
-        addBar(bars, comparison, "tcp", metric, "bare TCP");
-        return bars;
-    }
-
-    /** Adds a bar if the program ran the scenario. */
-    private static void addBar(List<Bar> bars, Comparison comparison, String program, Metric metric, String label) {
-        Chart.Kind kind = label.startsWith("rafthttp") ? OURS : program.equals("tcp") ? BASELINE : ALTERNATIVE;
-        comparison.median(program, Carrier.RAFTHTTP, metric).ifPresent(value -> bars.add(new Bar(label, kind, value)));
+    private WriteRuns writeRuns(List<Integer> writers, int firstSeconds, int warmUpSeconds, Path launcher) {
+        return new WriteRuns(writers, 128, firstSeconds, quick ? 0 : warmUpSeconds, quick ? 1 : 2, rounds, launcher);
     }
 }

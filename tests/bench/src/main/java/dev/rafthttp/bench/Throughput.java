@@ -30,8 +30,8 @@ final class Throughput implements Callable<Integer> {
     @Option(names = "--entries", description = "entries per message (default ${DEFAULT-VALUE})")
     private int entries = 1;
 
-    @Option(names = "--count", description = "messages per run (default ${DEFAULT-VALUE})")
-    private long count = 300_000;
+    @Option(names = "--seconds", description = "duration of a run in seconds (default ${DEFAULT-VALUE})")
+    private double seconds = 3;
 
     @Option(names = "--window", description = "maximum messages in flight (default ${DEFAULT-VALUE})")
     private long window = 2_048;
@@ -47,7 +47,7 @@ final class Throughput implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         load.check(spec.commandLine());
         Arguments.atLeast(spec.commandLine(), "--entries", entries, 1);
-        Arguments.atLeast(spec.commandLine(), "--count", count, 1);
+        Arguments.positive(spec.commandLine(), "--seconds", seconds);
         Arguments.atLeast(spec.commandLine(), "--window", window, 1);
         Arrivals received = new Arrivals();
         ProcessCpu cpu = new ProcessCpu();
@@ -55,14 +55,15 @@ final class Throughput implements Callable<Integer> {
             MsgApps messages = new MsgApps(Link.RECEIVER, entries, load.size(), random);
             WindowedLoad sender =
                     new WindowedLoad(link, proposals ? messages::nextProposal : messages::next, received, window);
-            sender.warmUp(count, load.warmUpSeconds());
+            sender.warmUp(load.warmUpSeconds());
             while (load.runs().next(out)) {
                 WireBytes wire = new WireBytes();
                 long before = cpu.nanos();
-                double seconds = sender.run(count);
-                double cpuMicros = (cpu.nanos() - before) / 1e3 / count;
-                out.println(Lines.throughput(load.carrier(), load.size(), entries, count, seconds, cpuMicros)
-                        + wire.perMessage(count));
+                WindowedLoad.Run run = sender.run(seconds);
+                double cpuMicros = (cpu.nanos() - before) / 1e3 / run.count();
+                out.println(
+                        Lines.throughput(load.carrier(), load.size(), entries, run.count(), run.seconds(), cpuMicros)
+                                + wire.perMessage(run.count()));
                 out.flush();
             }
         }

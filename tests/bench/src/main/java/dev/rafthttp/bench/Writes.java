@@ -1,12 +1,12 @@
 package dev.rafthttp.bench;
 
 import dev.rafthttp.bench.link.SidecarProcess;
+import dev.rafthttp.bench.measure.Host;
 import dev.rafthttp.bench.measure.Lines;
-import dev.rafthttp.bench.measure.Median;
-import dev.rafthttp.bench.report.Page;
 import dev.rafthttp.bench.writes.LogLocation;
 import dev.rafthttp.bench.writes.StoreKind;
 import dev.rafthttp.bench.writes.WriteRuns;
+import dev.rafthttp.bench.writes.WriteTable;
 import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -64,11 +64,8 @@ final class Writes implements Callable<Integer> {
             description = "duration in seconds of each measurement after warm-up (default ${DEFAULT-VALUE})")
     private int seconds = 2;
 
-    @Option(
-            names = "--rounds",
-            description = "number of starts; each adds " + WriteRuns.TURNS_PER_ROUND
-                    + " warm measurements (default ${DEFAULT-VALUE})")
-    private int rounds = 3;
+    @Option(names = "--rounds", description = "number of warm rounds (default ${DEFAULT-VALUE})")
+    private int rounds = 5;
 
     @Option(
             names = "--launcher",
@@ -76,12 +73,6 @@ final class Writes implements Callable<Integer> {
             description = "path to the rafthttp launcher (default: bin/rafthttp in this checkout,"
                     + " with a fresh startup cache)")
     private @Nullable Path launcher;
-
-    @Option(
-            names = "--out",
-            paramLabel = "DIR",
-            description = "documentation directory; updates the tables in DIR/design/benchmarks.md")
-    private @Nullable Path docs;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -98,18 +89,13 @@ final class Writes implements Callable<Integer> {
             sidecar = SidecarProcess.install();
         }
         WriteRuns runs = new WriteRuns(writers, size, firstSeconds, warmUpSeconds, seconds, rounds, sidecar);
-        StringBuilder text = new StringBuilder(caption());
-        for (LogLocation log : logs) {
-            text.append('\n')
-                    .append(runs.measure(kinds, log, spec.commandLine().getErr())
-                            .markdown());
-        }
         PrintWriter out = spec.commandLine().getOut();
-        out.print(text);
-        out.flush();
-        if (docs != null) {
-            String section = kinds.stream().allMatch(StoreKind::isHashicorp) ? "writes-hashicorp" : "writes";
-            Page.replaceSection(Page.fileIn(docs), section, text.toString());
+        PrintWriter err = spec.commandLine().getErr();
+        Host host = new Host(err);
+        out.print(caption());
+        for (LogLocation log : logs) {
+            out.printf("%n%s", runs.measure(kinds, log, host, err).markdown(log.title(), WriteTable.RATIOS));
+            out.flush();
         }
         return 0;
     }
@@ -123,16 +109,16 @@ final class Writes implements Callable<Integer> {
         return Lines.format(
                 """
                 %s, %s, %d cores, Java %s with %s.
-                %s with %d B values. Warm figures are from %d turns of %d s, after a %d s warm-up.
+                Rounds: %d, with %d B values. Cold figures cover the first %d s, and warm ones %d s after a %d s warm-up.
                 """,
                 launcher == null ? "Commit `" + Checkout.commit() + "`" : "`" + launcher + "`",
                 LocalDate.now(ZoneOffset.UTC),
                 Runtime.getRuntime().availableProcessors(),
                 System.getProperty("java.version"),
                 javaOptions.isEmpty() ? "the launcher's default options" : "`" + javaOptions + "`",
-                Median.describe(rounds),
+                rounds,
                 size,
-                rounds * WriteRuns.TURNS_PER_ROUND,
+                firstSeconds,
                 seconds,
                 warmUpSeconds);
     }

@@ -3,12 +3,17 @@ package dev.rafthttp.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.bench.link.Carrier;
+import dev.rafthttp.bench.report.Results;
 import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.Jvm;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -40,23 +45,24 @@ class CommandsIT {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Sidecars need a nested Maven build.
     void shouldPrintThroughputResult(Carrier carrier) {
-        int status = run(("throughput --runs 1 --warm-up 0 --count 300 --window 16 --entries 2 --transport " + carrier)
-                .split(" "));
+        int status =
+                run(("throughput --runs 1 --warm-up 0 --seconds 0.1 --window 16 --entries 2 --transport " + carrier)
+                        .split(" "));
 
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
         assertThat(out.toString().strip())
-                .matches(carrier + " size=128 entries=2 n=300  \\d+ msg/s  [\\d.]+ MB/s  cpu [\\d.]+ us/msg" + WIRE);
+                .matches(carrier + " size=128 entries=2 n=\\d+  \\d+ msg/s  [\\d.]+ MB/s  cpu [\\d.]+ us/msg" + WIRE);
     }
 
     @ParameterizedTest
     @CsvSource({
-        "replay --peer-compression zstd, replay n=300  \\d+ msg/s",
+        "replay --peer-compression zstd, replay n=\\d+  \\d+ msg/s",
         "throughput --random --peer-compression zstd --peer-checksums off, size=128 .* MB/s",
         "throughput --callback-executor --proposals, size=128 .* MB/s",
         "throughput --callback-executor --groups 64, size=128 .* MB/s"
     })
     void shouldPrintResultWithOptions(String command, String line) {
-        int status = run((command + " --runs 1 --warm-up 0 --count 300").split(" "));
+        int status = run((command + " --runs 1 --warm-up 0 --seconds 0.1").split(" "));
 
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
         assertThat(out.toString().strip()).matches("rafthttp " + line + "  cpu [\\d.]+ us/msg" + WIRE);
@@ -65,7 +71,7 @@ class CommandsIT {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Sidecars need a nested Maven build.
     void shouldPrintLatencyAndRatesInMixedMode(Carrier carrier) {
-        int status = run(("mixed --runs 1 --warm-up 0 --size 100000 --count 300 --transport " + carrier).split(" "));
+        int status = run(("mixed --runs 1 --warm-up 0 --size 100000 --seconds 0.1 --transport " + carrier).split(" "));
 
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
         assertThat(out.toString().strip())
@@ -85,7 +91,7 @@ class CommandsIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"throughput --count 10", "peers --to 2 --factor 2 --count 10"})
+    @ValueSource(strings = {"throughput --seconds 0.1", "peers --to 2 --factor 2 --count 10"})
     void shouldStartOneRunPerInputLine(String command) {
         InputStream own = System.in;
         System.setIn(new ByteArrayInputStream("\n\n".getBytes(StandardCharsets.US_ASCII)));
@@ -138,12 +144,12 @@ class CommandsIT {
                 "--rounds=1");
 
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
-        assertThat(out.toString().replaceAll("(?<=\\| )\\d[\\d,.]*(?= [|×])", "N"))
+        assertThat(out.toString().replaceAll("(?<=\\| )\\d[\\d,.]*(?= \\|)", "N"))
                 .contains(
-                        "| etcd | etcd, merged | HAProxy | sidecars | POST per message | ÷ HAProxy | ÷ etcd |",
-                        "| 4 writers, first 1 s: writes/s | N | N | N | N | N | N × | N × | N × |",
-                        "| 4 writers: peak resident memory per proxy, MiB |  |  | N | N |  | N × |  |",
-                        "| 1 writer: leader proxy wake-ups per write |  |  | N | N |  | N × |  |");
+                        "| etcd | etcd, merged | HAProxy | sidecars | POST per message | sidecars ÷ HAProxy |",
+                        "| 4 writers, cold: writes/s | N | N | N | N | N |",
+                        "| 4 writers: peak resident memory per proxy, MiB |  |  | N | N |  |",
+                        "| 1 writer: leader proxy wake-ups per write |  |  | N | N |  |");
     }
 
     @Test
@@ -151,11 +157,50 @@ class CommandsIT {
         int status = run("wan", "--quick", "--rounds=1");
 
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
-        assertThat(out.toString().replaceAll("(?<=\\| )\\d[\\d,.]*(?= [|×])", "N"))
+        assertThat(out.toString().replaceAll("(?<=\\| )\\d[\\d,.]*(?= \\|)", "N"))
                 .contains(
-                        "| 64 writers: writes/s | N | N | N × |",
-                        "| 5 MiB snapshot: time to catch up, s | N | N | N × |",
-                        "| 5 MiB snapshot, up to 3 resets 4 s apart: time to catch up, s | N | N | N × |");
+                        "| 64 writers: writes/s | N | N |",
+                        "| 5 MiB snapshot, up to 3 resets 4 s apart: time to catch up, s | N | N |");
+    }
+
+    @Test
+    void shouldCompareSnapshotsWithEtcd() {
+        int status = run(
+                "compare --quick --rounds=2 --scenario=snapshot,first-snapshot --contenders=rafthttp,etcd".split(" "));
+
+        assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
+        assertThat(err.toString()).contains("rafthttp snapshot size=8388608", "go snapshot size=8388608");
+        assertThat(out.toString().replaceAll("\\d[\\d,.]*", "N").lines())
+                .filteredOn(line -> line.startsWith("| MB/s | N (N–N) | N (N–N) |"))
+                .hasSize(2);
+    }
+
+    @Test
+    void shouldFailBeforeMeasuringWhenContenderCannotBeBuilt(@TempDir Path empty) {
+        Command.Result result = Command.of(
+                        Jvm.JAVA,
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        Main.class.getName(),
+                        "compare",
+                        "--contenders=rafthttp,etcd-3-4")
+                .env("PATH", empty)
+                .run();
+
+        assertThat(result.status()).isEqualTo(CommandLine.ExitCode.SOFTWARE);
+        assertThat(result.output())
+                .contains("cannot build the benchmark of etcd 3.4: go not found")
+                .doesNotContain("msg/s");
+    }
+
+    @Test
+    void shouldNotResumeReportOfAnotherCommit(@TempDir Path directory) throws IOException {
+        Path record = directory.resolve(Results.FILE);
+        Files.createDirectories(record.getParent());
+        Files.writeString(record, "commit\tother\n");
+
+        assertThat(run("report", "--resume", "--out=" + directory)).isEqualTo(CommandLine.ExitCode.USAGE);
+        assertThat(err.toString()).contains("cannot resume: 'commit' is other");
     }
 
     @Test
@@ -177,11 +222,16 @@ class CommandsIT {
         "throughput --transport pigeon, pigeon",
         "replay --transport tcp --peer-compression zstd, cannot be used with --transport tcp",
         "paced --rate 0, --rate must be at least 1",
-        "mixed --count 0, --count must be at least 1",
+        "mixed --seconds 0, --seconds must be greater than 0",
         "peers --from 3 --to 2, --to must be at least 3",
         "compare --rounds 0, --rounds must be at least 1",
         "compare --scenario nothing, nothing",
-        "compare --peers pigeon, pigeon",
+        "compare --contenders pigeon, pigeon",
+        "compare --scenario snapshot --contenders grpc, none of the contenders [grpc] runs",
+        "throughput --transport tcp --tls, --tls cannot be used with --transport tcp",
+        "snapshot --file nothing, --file nothing is not a file",
+        "snapshot --file pom.xml --transport grpc, cannot be sent with --transport grpc",
+        "report --rounds 1, --rounds must be at least 2",
         "paced --seconds 0, --seconds must be at least 1",
         "writes --writers 0, --writers must be at least 1",
         "writes --stores pigeon, pigeon",

@@ -28,6 +28,7 @@ import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SelectorManager;
+import org.eclipse.jetty.io.ssl.SslClientConnectionFactory;
 import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.io.ssl.SslHandshakeListener;
 import org.eclipse.jetty.util.BufferUtil;
@@ -148,7 +149,11 @@ final class PeerConnector extends ClientConnector {
         if (tls instanceof LazyTls lazy) {
             lazy.initialize();
         }
-        ClientConnectionFactory factory = super.newSslClientConnectionFactory(tls, plain);
+        SslClientConnectionFactory factory =
+                (SslClientConnectionFactory) super.newSslClientConnectionFactory(tls, plain);
+        // The JDK's ciphers work on arrays, and copy a direct buffer piece by piece. Jetty's server uses the heap too.
+        factory.setDirectBuffersForEncryption(false);
+        factory.setDirectBuffersForDecryption(false);
         return (endPoint, context) -> {
             Connection connection = factory.newConnection(endPoint, context);
             if (connection instanceof SslConnection tlsConnection

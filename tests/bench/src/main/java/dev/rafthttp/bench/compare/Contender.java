@@ -1,54 +1,65 @@
 package dev.rafthttp.bench.compare;
 
-import dev.rafthttp.bench.link.Carrier;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
 
-/**
- * A program configured for one scenario.
- *
- * @param carrier the carrier for rafthttp; always {@link Carrier#RAFTHTTP} for other programs
- * @param options the command-line options that select the carrier
- */
-public record Contender(Program program, Carrier carrier, List<String> options) {
-    public Contender {
-        options = List.copyOf(options);
+/** A transport in one configuration, which runs in a process of its own. */
+public enum Contender {
+    /** The library as the guides recommend it. */
+    RAFTHTTP("rafthttp", "--tls --callback-executor"),
+    DIRECT("rafthttp, direct callback", "--tls"),
+    PROPOSALS("rafthttp, proposals", "--tls --callback-executor --proposals"),
+    GROUPS("rafthttp, 64 groups", "--tls --callback-executor --groups=64"),
+    ZSTD("rafthttp, zstd", "--tls --callback-executor --peer-compression=zstd"),
+    SIDECARS("sidecars", "--tls --transport=sidecar"),
+    PLAIN("rafthttp, no TLS", "--callback-executor"),
+    DEFAULTS("rafthttp, direct callback, no TLS", ""),
+    ETCD("etcd", "--tls --raft-goroutine"),
+    ETCD_PROPOSALS("etcd, proposals", "--tls --raft-goroutine --proposals"),
+    ETCD_PLAIN("etcd, no TLS", "--raft-goroutine"),
+    ETCD_3_4("etcd 3.4", "--tls --raft-goroutine"),
+    GRPC("gRPC", "--tls --transport=grpc"),
+    GRPC_PLAIN("gRPC, no TLS", "--transport=grpc");
+
+    private final String title;
+    private final String options;
+
+    Contender(String title, String options) {
+        this.title = title;
+        this.options = options;
     }
 
-    /**
-     * Returns the contenders for a scenario in execution order.
-     *
-     * @param programs all programs, rafthttp first
-     */
-    public static List<Contender> of(Scenario scenario, List<Program> programs) {
-        List<Contender> contenders = new ArrayList<>();
-        for (Program each : programs) {
-            Program program = scenario.hasSlowLink() ? new Program(each.name(), SlowLink.around(each.command())) : each;
-            if (scenario.isCompressed() && program.name().equals(Carrier.RAFTHTTP.toString())) {
-                contenders.add(new Contender(program, Carrier.RAFTHTTP, List.of("--peer-compression=zstd")));
-            } else if (program.isOurs() && !scenario.isCompressed()) {
-                contenders.add(of(scenario, program, Carrier.RAFTHTTP));
-                if (scenario.isForSidecars()) {
-                    contenders.add(of(scenario, program, Carrier.SIDECAR));
-                }
-            } else if (!program.isOurs() && scenario.includes(program.name())) {
-                List<String> options = Variant.find(program.name())
-                        .map(Variant::options)
-                        .orElse(program.isGo() ? List.of() : List.of("--transport", program.name()));
-                contenders.add(new Contender(program, Carrier.RAFTHTTP, options));
-            }
-        }
-        return contenders;
+    /** Returns the label in tables and charts. */
+    public String title() {
+        return title;
     }
 
-    private static Contender of(Scenario scenario, Program build, Carrier carrier) {
-        List<String> options = scenario.isRafthttpOnly() ? List.of() : List.of("--transport", carrier.toString());
-        return new Contender(build, carrier, options);
+    List<String> options() {
+        return options.isEmpty() ? List.of() : List.of(options.split(" "));
     }
 
-    /** Returns the name used in file names and console output. */
+    public boolean hasTls() {
+        return options().contains("--tls");
+    }
+
+    /** Returns whether this is a configuration of rafthttp. */
+    public boolean isOurs() {
+        return goPeer().isEmpty() && this != GRPC && this != GRPC_PLAIN;
+    }
+
+    /** Returns the Go program, or empty if the contender runs in Java. */
+    Optional<GoPeer> goPeer() {
+        return switch (this) {
+            case ETCD, ETCD_PROPOSALS, ETCD_PLAIN -> Optional.of(GoPeer.NEWEST);
+            case ETCD_3_4 -> Optional.of(GoPeer.V3_4);
+            default -> Optional.empty();
+        };
+    }
+
+    /** Returns the command-line name. */
     @Override
     public String toString() {
-        return carrier == Carrier.RAFTHTTP ? program.name() : program.name() + "-" + carrier;
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 }

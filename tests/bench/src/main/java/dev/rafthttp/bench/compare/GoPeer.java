@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The Go benchmark programs, which use etcd's transport. Each is built on first use if its prerequisites are installed.
+ * The Go benchmark programs, which use etcd's transport. Each is built on first use.
  */
-public enum GoPeer {
+enum GoPeer {
     /** The latest etcd release, as pinned in {@code go.mod}. */
     NEWEST("go"),
     /** etcd 3.4, built from Debian's source package. */
@@ -59,14 +59,6 @@ public enum GoPeer {
         this.label = label;
     }
 
-    /** Returns the Go peer that runs the program or {@link Variant} with the given name, if any. */
-    public static Optional<GoPeer> find(String name) {
-        if (Variant.find(name).filter(Variant::isGo).isPresent()) {
-            return Optional.of(NEWEST);
-        }
-        return Stream.of(values()).filter(peer -> peer.label.equals(name)).findFirst();
-    }
-
     private static Path source(Path module) {
         return module.resolve("peers/go-rafthttp");
     }
@@ -76,7 +68,7 @@ public enum GoPeer {
      *
      * @param module the directory of the bench module
      */
-    public Optional<String> unavailableReason(Path module) throws IOException, InterruptedException {
+    private Optional<String> unavailableReason(Path module) throws IOException, InterruptedException {
         Path source = source(module);
         if (!Files.isDirectory(source)) {
             return Optional.of(source + " not found; run the benchmark from a source checkout");
@@ -106,8 +98,8 @@ public enum GoPeer {
     }
 
     /** Returns a description for table captions. */
-    public String description(Path module) throws IOException, InterruptedException {
-        return label + " uses etcd " + etcd(source(module)) + " with " + goVersion();
+    String description(Path module) throws IOException, InterruptedException {
+        return "etcd " + etcd(source(module)) + " with " + goVersion();
     }
 
     private static int minor(String text) {
@@ -129,8 +121,14 @@ public enum GoPeer {
      * Returns the path of the executable, rebuilding it if it is out of date.
      *
      * @param module the directory of the bench module
+     * @throws IllegalStateException if a prerequisite is missing
      */
-    public Path program(Path module) throws IOException, InterruptedException {
+    Path program(Path module) throws IOException, InterruptedException {
+        Optional<String> reason = unavailableReason(module);
+        if (reason.isPresent()) {
+            throw new IllegalStateException(
+                    "cannot build the benchmark of etcd " + etcd(source(module)) + ": " + reason.get());
+        }
         Path source = source(module);
         Path program = module.resolve("target").resolve(label).toAbsolutePath();
         if (isNewer(program, source)) {
@@ -158,11 +156,5 @@ public enum GoPeer {
             }
         }
         return true;
-    }
-
-    /** Returns the name used in result lines, options and tables. */
-    @Override
-    public String toString() {
-        return label;
     }
 }

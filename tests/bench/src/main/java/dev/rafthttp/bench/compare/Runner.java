@@ -1,24 +1,33 @@
 package dev.rafthttp.bench.compare;
 
-import dev.rafthttp.bench.link.Carrier;
+import dev.rafthttp.bench.link.Certificates;
 import dev.rafthttp.bench.link.SidecarProcess;
 import dev.rafthttp.bench.load.Capture;
+import dev.rafthttp.bench.measure.Host;
 import dev.rafthttp.bench.measure.Lines;
+import dev.rafthttp.bench.measure.Metric;
+import dev.rafthttp.bench.measure.Table;
 import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.testkit.Jvm;
-import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the benchmark programs and runs scenarios on each in turn.
+ * Builds the contenders' programs, and runs a scenario on each in turn.
  *
  * @param javaOptions the JVM options for the Java programs
  * @param capture the stream to replay, or null for the bundled capture
@@ -26,87 +35,116 @@ import org.jspecify.annotations.Nullable;
  * @param progress receives the output of all programs
  */
 public record Runner(
-        List<String> javaOptions, int rounds, @Nullable Path capture, boolean quick, PrintWriter progress) {
+        List<String> javaOptions, int rounds, @Nullable Path capture, boolean quick, Host host, PrintWriter progress) {
+    /** One heap for speed and for memory: that of our Compose files, with the launcher's collector. */
+    public static final List<String> JAVA_OPTIONS = List.of("-Xmx256m", "-XX:+UseSerialGC");
+
     private static final String MAIN = "dev.rafthttp.bench.Main";
     private static final Path MODULE = Checkout.resolve("tests/bench");
 
     /** The file that contains the captured stream, converted to the format that the Go programs read. */
     private static final Path MESSAGES = MODULE.resolve("target/replay.bin");
 
-    /** Builds the programs and returns them with rafthttp first. Go programs that cannot be built are skipped. */
-    public List<Program> programs(List<Scenario> scenarios, List<String> peers)
-            throws IOException, InterruptedException {
-        if (scenarios.stream().anyMatch(Scenario::isReplay)) {
-            new Capture(capture).write(MESSAGES);
+    private static final Path SNAPSHOT = MODULE.resolve("target/snapshot.bin");
+
+    /** Creates the programs and the input of a scenario. Fails if one of the contenders cannot run on this machine. */
+    public void prepare(Scenario scenario, List<Contender> contenders) throws IOException, InterruptedException {
+        for (Contender contender : contenders) {
+            program(contender);
         }
-        if (scenarios.stream().anyMatch(Scenario::isForSidecars)) {
+        if (contenders.contains(Contender.GRPC)) {
+            Certificates.requireGrpcProvider();
+        }
+        if (contenders.contains(Contender.SIDECARS)) {
             SidecarProcess.build();
         }
-        List<Program> programs = new ArrayList<>();
-        programs.add(new Program(Carrier.RAFTHTTP.toString(), java()));
-        for (String peer : peers) {
-            Optional<GoPeer> go = GoPeer.find(peer);
-            if (go.isPresent()) {
-                addGo(peer, go.get(), programs);
-            } else {
-                programs.add(new Program(peer, java()));
-            }
+        if (scenario.hasSlowLink()) {
+            SlowLink.check();
         }
-        return programs;
+        if (scenario.isReplay()) {
+            new Capture(capture).write(MESSAGES);
+        }
+        if (scenario.isSnapshot()) {
+            writeSnapshot((quick ? 8 : 512) << 20);
+        }
     }
 
-    /** Runs all rounds. The processes remain alive between rounds, but only one is active at a time. */
-    public Comparison run(Scenario scenario, List<Program> programs) throws IOException, InterruptedException {
-        List<Contender> contenders = Contender.of(scenario, programs);
-        Comparison comparison =
-                new Comparison(scenario, programs.stream().map(Program::name).toList());
-        List<WarmProgram> warm = new ArrayList<>();
+    private static void writeSnapshot(int bytes) throws IOException {
+        if (Files.exists(SNAPSHOT) && Files.size(SNAPSHOT) == bytes) {
+            return;
+        }
+        Files.copy(new GeneratedData(1, bytes), SNAPSHOT, StandardCopyOption.REPLACE_EXISTING);
+        // Otherwise the kernel would write the file during a measurement.
+        try (FileChannel file = FileChannel.open(SNAPSHOT, StandardOpenOption.WRITE)) {
+            file.force(true);
+        }
+    }
+
+    /** Runs all rounds of a prepared scenario. Warm processes remain alive, but only one is active at a time. */
+    public Table run(Scenario scenario, List<Contender> contenders) throws IOException, InterruptedException {
+        Table table = new Table();
+        Map<Contender, WarmProgram> warm = new EnumMap<>(Contender.class);
         try {
-            for (Contender contender : contenders) {
-                List<String> arguments = new ArrayList<>(scenario.arguments(quick));
-                arguments.addAll(options(scenario, contender));
-                arguments.addAll(List.of("--on-demand", "--runs", String.valueOf(rounds + 1)));
-                warm.add(contender.program().warm(arguments, errors(scenario, contender)));
+            if (scenario != Scenario.FIRST_SNAPSHOT) {
+                for (Contender contender : contenders) {
+                    warm.put(contender, start(scenario, contender));
+                }
             }
             for (int round = 0; round < rounds; round++) {
-                for (int i = 0; i < warm.size(); i++) {
-                    Contender contender = contenders.get(i);
-                    List<String> lines = warm.get(i)
-                            .run(line -> progress.println(contender.program().name() + ": " + line));
-                    comparison.add(contender.program().name(), contender.carrier(), lines);
+                for (Contender contender : contenders) {
+                    WarmProgram program = warm.get(contender);
+                    List<String> lines = host.measure(
+                            table,
+                            contender.title(),
+                            () -> program != null ? program.run() : runInNewProcess(scenario, contender));
+                    progress.println(contender.title() + ": " + String.join("; ", lines));
+                    for (Metric metric : scenario.metrics()) {
+                        table.add(metric.title(), contender.title(), valueOf(metric, contender, lines));
+                    }
                 }
             }
         } finally {
-            for (WarmProgram each : warm) {
+            for (WarmProgram each : warm.values()) {
                 each.close();
             }
         }
-        return comparison;
+        return table;
     }
 
-    /** Returns a one-line summary of the date, machine and software versions. */
-    public String machine(List<Program> programs) throws IOException, InterruptedException {
-        StringBuilder peers = new StringBuilder();
-        for (GoPeer go : programs.stream()
-                .flatMap(each -> GoPeer.find(each.name()).stream())
-                .distinct()
-                .toList()) {
-            peers.append(", ").append(go.description(MODULE));
+    private List<String> runInNewProcess(Scenario scenario, Contender contender)
+            throws IOException, InterruptedException {
+        try (WarmProgram program = start(scenario, contender)) {
+            return program.run();
         }
-        return Lines.format(
-                "%s, %d cores, %s %s, Java %s with %s%s",
-                LocalDate.now(ZoneOffset.UTC),
-                Runtime.getRuntime().availableProcessors(),
-                System.getProperty("os.name"),
-                System.getProperty("os.version"),
-                System.getProperty("java.version"),
-                String.join(" ", javaOptions),
-                peers);
     }
 
-    private List<String> options(Scenario scenario, Contender contender) {
-        List<String> options = new ArrayList<>(contender.options());
-        if (scenario.isReplay() && contender.program().isGo()) {
+    private static double valueOf(Metric metric, Contender contender, List<String> lines) {
+        // With sidecars, the program itself contains only the nodes.
+        boolean isSidecarMemory = contender == Contender.SIDECARS && metric == Metric.RESIDENT;
+        return (isSidecarMemory ? Metric.SIDECAR_RESIDENT : metric).in(lines);
+    }
+
+    /** Starts a contender, and waits for it to warm up. */
+    public WarmProgram start(Scenario scenario, Contender contender) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(program(contender));
+        command.addAll(scenario.arguments(quick));
+        command.addAll(contender.options());
+        command.addAll(inputOptions(scenario, contender.goPeer().isPresent()));
+        command.add("--warm-up=" + (quick ? 0 : scenario.warmUpSeconds(contender)));
+        command.addAll(List.of("--on-demand", "--runs=" + Integer.MAX_VALUE));
+        Path errors = MODULE.resolve("target/compare-" + scenario + "-" + contender + ".err");
+        return new WarmProgram(
+                contender.title(), scenario.hasSlowLink() ? SlowLink.around(command) : command, errors.toFile());
+    }
+
+    private List<String> inputOptions(Scenario scenario, boolean isGo) {
+        List<String> options = new ArrayList<>();
+        if (isGo) {
+            options.add("--certificates=" + Certificates.directory());
+        }
+        if (scenario.isSnapshot()) {
+            options.add("--file=" + SNAPSHOT);
+        } else if (scenario.isReplay() && isGo) {
             options.add("--messages=" + MESSAGES);
         } else if (scenario.isReplay() && capture != null) {
             options.add("--capture=" + capture);
@@ -114,25 +152,36 @@ public record Runner(
         return options;
     }
 
-    private static File errors(Scenario scenario, Contender contender) {
-        return MODULE.resolve("target/compare-" + scenario + "-" + contender + ".err")
-                .toFile();
-    }
-
-    private void addGo(String name, GoPeer go, List<Program> programs) throws IOException, InterruptedException {
-        Optional<String> unavailableReason = go.unavailableReason(MODULE);
-        if (unavailableReason.isPresent()) {
-            progress.println(name + " skipped: " + unavailableReason.get());
-        } else {
-            programs.add(new Program(name, List.of(go.program(MODULE).toString())));
+    /** Returns the command line without arguments, and builds the program if necessary. */
+    private List<String> program(Contender contender) throws IOException, InterruptedException {
+        Optional<GoPeer> go = contender.goPeer();
+        if (go.isPresent()) {
+            return List.of(go.get().program(MODULE).toString());
         }
-    }
-
-    private List<String> java() {
         List<String> command = new ArrayList<>();
         command.add(Jvm.JAVA.toString());
         command.addAll(javaOptions);
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), MAIN));
         return command;
+    }
+
+    /** Describes the date and the machine. */
+    public static String machine() {
+        return Lines.format(
+                "%s, %d cores, %s %s",
+                LocalDate.now(ZoneOffset.UTC),
+                Runtime.getRuntime().availableProcessors(),
+                System.getProperty("os.name"),
+                System.getProperty("os.version"));
+    }
+
+    /** Describes the JVM of the Java programs, in Markdown. */
+    public String java() {
+        return "Java " + System.getProperty("java.version") + " with `" + String.join(" ", javaOptions) + "`";
+    }
+
+    /** Describes the versions of {@link Contender#ETCD}. */
+    public static String etcd() throws IOException, InterruptedException {
+        return GoPeer.NEWEST.description(MODULE);
     }
 }

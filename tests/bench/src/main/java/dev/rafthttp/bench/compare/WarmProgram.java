@@ -11,7 +11,6 @@ import java.io.Writer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A warmed-up benchmark process that performs runs on demand and is otherwise idle. */
@@ -51,16 +50,14 @@ public final class WarmProgram implements AutoCloseable {
     /**
      * Triggers one run and waits for it to finish.
      *
-     * @param listener receives each result line
      * @return the program's output, followed by the {@link ResidentMemory} lines
      * @throws IOException if the program exits before it is ready for the next run
      */
-    public List<String> run(Consumer<String> listener) throws IOException, InterruptedException {
+    public List<String> run() throws IOException, InterruptedException {
         input.write('\n');
         input.flush();
         List<String> lines = readUntilReady();
         lines.addAll(ResidentMemory.lines(process.process().toHandle()));
-        lines.forEach(listener);
         return lines;
     }
 

@@ -3,6 +3,7 @@ package dev.rafthttp.bench.library;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.bench.link.Certificates;
 import dev.rafthttp.microraft.PeerLink;
 import dev.rafthttp.raftpb.Message;
 import io.grpc.CallOptions;
@@ -12,8 +13,8 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
-import io.grpc.netty.NettyChannelBuilder;
-import io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ServerCalls;
@@ -49,15 +50,14 @@ final class GrpcPeers implements PeerLink {
      * @param peers the peer ports by member ID
      */
     GrpcPeers(int port, Map<MemberId, Integer> peers, RaftCallback callback) {
-        server = NettyServerBuilder.forAddress(address(port))
+        server = NettyServerBuilder.forAddress(address(port), Certificates.grpcServer())
                 .directExecutor()
                 .addService(ServerServiceDefinition.builder(SERVICE)
                         .addMethod(METHOD, ServerCalls.asyncBidiStreamingCall(responses -> new Received(callback)))
                         .build())
                 .build();
         peers.forEach((peer, at) -> {
-            ManagedChannel channel = NettyChannelBuilder.forAddress(address(at))
-                    .usePlaintext()
+            ManagedChannel channel = NettyChannelBuilder.forAddress("127.0.0.1", at, Certificates.grpcChannel())
                     .directExecutor()
                     .build();
             channels.add(channel);

@@ -1,6 +1,7 @@
 package dev.rafthttp.bench.library;
 
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.bench.link.Certificates;
 import dev.rafthttp.microraft.PeerLink;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
@@ -20,10 +21,11 @@ public final class MicroRaftOverRafthttp extends MicroRaftStore {
     PeerLink link(int index, List<Integer> ports, RaftCallback callback) {
         JettyRaftTransport transport = JettyRaftTransport.builder(member(index), CLUSTER)
                 .listen(LOOPBACK, ports.get(index))
+                .tls(Certificates.peerTls())
                 .build(callback);
         for (int i = 0; i < ports.size(); i++) {
             if (i != index) {
-                transport.addPeer(member(i), List.of(URI.create("http://" + LOOPBACK + ":" + ports.get(i))));
+                transport.addPeer(member(i), List.of(URI.create("https://" + LOOPBACK + ":" + ports.get(i))));
             }
         }
         return PeerLink.of(transport);

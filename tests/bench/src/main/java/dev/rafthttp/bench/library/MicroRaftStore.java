@@ -17,7 +17,7 @@ import java.util.Random;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 
-/** A three-member cluster of the demo's MicroRaft store, with logs on disk. */
+/** A three-member cluster of the demo's MicroRaft store, with mutual TLS and logs on disk. */
 abstract class MicroRaftStore implements BiConsumer<String, byte[]>, Closeable {
     static final ClusterId CLUSTER = new ClusterId(1);
     private static final int MEMBERS = 3;

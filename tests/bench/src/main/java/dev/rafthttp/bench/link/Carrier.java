@@ -19,13 +19,14 @@ public enum Carrier {
      * Opens both ends of a link.
      *
      * @param received receives each message on the reader thread
+     * @param hasTls whether to use mutual TLS, which {@link #TCP} does not support
      */
-    public Link open(Consumer<Message> received) {
+    public Link open(Consumer<Message> received, boolean hasTls) {
         return switch (this) {
-            case RAFTHTTP -> RafthttpLink.pair(received, 0, builder -> {});
-            case GRPC -> new GrpcLink(received);
+            case RAFTHTTP -> RafthttpLink.pair(received, hasTls, 0, builder -> {});
+            case GRPC -> new GrpcLink(received, hasTls);
             case TCP -> new TcpLink(received);
-            case SIDECAR -> new SidecarLink(received);
+            case SIDECAR -> new SidecarLink(received, hasTls);
         };
     }
 

@@ -3,13 +3,15 @@ package dev.rafthttp.bench.link;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import io.grpc.CallOptions;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.netty.NettyChannelBuilder;
-import io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ServerCalls;
@@ -22,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * A plaintext grpc-java server and channel on Netty, with one bidirectional stream per lane. Uses direct executors for
+ * A grpc-java server and channel on Netty, with one bidirectional stream per lane. Uses direct executors for
  * maximum throughput.
  */
 final class GrpcLink implements Link {
@@ -45,8 +47,10 @@ final class GrpcLink implements Link {
     private final StreamObserver<Message> msgApps;
     private final StreamObserver<Message> others;
 
-    GrpcLink(Consumer<Message> received) {
-        server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+    GrpcLink(Consumer<Message> received, boolean hasTls) {
+        server = NettyServerBuilder.forAddress(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        hasTls ? Certificates.grpcServer() : InsecureServerCredentials.create())
                 .directExecutor()
                 .initialFlowControlWindow(WINDOW_BYTES)
                 .maxInboundMessageSize(MAX_MESSAGE_BYTES)
@@ -62,8 +66,9 @@ final class GrpcLink implements Link {
             throw new UncheckedIOException("failed to start the gRPC server", e);
         }
         channel = NettyChannelBuilder.forAddress(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort()))
-                .usePlaintext()
+                        "127.0.0.1",
+                        server.getPort(),
+                        hasTls ? Certificates.grpcChannel() : InsecureChannelCredentials.create())
                 .directExecutor()
                 .initialFlowControlWindow(WINDOW_BYTES)
                 .maxInboundMessageSize(MAX_MESSAGE_BYTES)

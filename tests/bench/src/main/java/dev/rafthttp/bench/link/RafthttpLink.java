@@ -5,9 +5,12 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,8 +59,12 @@ public final class RafthttpLink implements Link {
      * @param settings customizes both transports
      */
     public static RafthttpLink pair(
-            Consumer<Message> received, int groups, Consumer<JettyRaftTransport.Builder> settings) {
-        RafthttpLink link = new RafthttpLink(1, groups, received, settings);
+            Consumer<Message> received, boolean hasTls, int groups, Consumer<JettyRaftTransport.Builder> settings) {
+        RafthttpLink link = new RafthttpLink(
+                1,
+                groups,
+                received,
+                hasTls ? settings.andThen(builder -> builder.tls(Certificates.peerTls())) : settings);
         link.connect();
         return link;
     }
@@ -110,6 +117,13 @@ public final class RafthttpLink implements Link {
             long number = message.getIndex() / Math.max(1, message.getEntriesCount());
             sender.send(new Envelope(new MemberId(message.getTo()), 1 + number % groups, message));
         }
+    }
+
+    /** Sends a file as a snapshot, and waits until the receiver has stored it. */
+    public void sendSnapshot(Message message, Path file) throws IOException {
+        sender.sendSnapshot(Envelope.of(message), SnapshotSource.of(file))
+                .toCompletableFuture()
+                .join();
     }
 
     @Override

@@ -2,7 +2,6 @@ package dev.rafthttp.bench.link;
 
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.testkit.FreeUrls;
 import java.net.URI;
 import java.util.List;
 import java.util.function.Consumer;
@@ -17,8 +16,8 @@ final class SidecarLink implements Link {
     private final NodeSession sending;
     private final NodeSession receiving;
 
-    SidecarLink(Consumer<Message> received) {
-        List<URI> peers = List.of(FreeUrls.next(), FreeUrls.next());
+    SidecarLink(Consumer<Message> received, boolean hasTls) {
+        List<URI> peers = SidecarProcess.peerUrls(2, hasTls);
         sender = new SidecarProcess(0, peers);
         receiver = new SidecarProcess(1, peers);
         receiver.awaitListening();

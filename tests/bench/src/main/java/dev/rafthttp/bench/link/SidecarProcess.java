@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** A {@code bin/rafthttp sidecar} process started from this checkout. */
 public final class SidecarProcess implements AutoCloseable {
@@ -46,14 +47,23 @@ public final class SidecarProcess implements AutoCloseable {
     /**
      * Returns a member's sidecar with the options that all benchmarks use.
      *
-     * @param peers the peer URLs of all members, in member ID order starting at 1
+     * @param peers the peer URLs of all members, in member ID order starting at 1. HTTPS enables mutual TLS
      * @param api the node API URL
      */
     public static SidecarLauncher launcher(int index, List<URI> peers, URI api) {
         return SidecarLauncher.member(Integer.toHexString(index + 1), Long.toHexString(CLUSTER))
                 .peers(peers)
                 .listenNode(api)
+                .options(peers.get(index).getScheme().equals("https") ? Certificates.sidecarOptions() : List.of())
                 .options("--log-level=warn");
+    }
+
+    /** Returns an unused peer URL for each member. */
+    public static List<URI> peerUrls(int members, boolean hasTls) {
+        return Stream.generate(FreeUrls::next)
+                .limit(members)
+                .map(url -> hasTls ? URI.create("https://" + url.getAuthority()) : url)
+                .toList();
     }
 
     public ProcessHandle handle() {

@@ -16,6 +16,9 @@ public final class WindowedLoad {
      */
     private static final int REFILL_DIVISOR = 8;
 
+    /** The warm-up consists of short runs, so that the code for the start and end of a run is compiled too. */
+    private static final double WARM_UP_RUN_SECONDS = 0.2;
+
     private final Link link;
     private final LongFunction<Message> messages;
     private final Arrivals received;
@@ -39,25 +42,30 @@ public final class WindowedLoad {
      * Sends messages for the given time to warm up the JIT compiler, which needs several seconds to compile the hot
      * path.
      */
-    public void warmUp(long count, int seconds) {
+    public void warmUp(int seconds) {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
         do {
-            run(Math.min(count, window * 16));
+            run(WARM_UP_RUN_SECONDS);
         } while (System.nanoTime() < end);
     }
 
     /**
-     * Sends messages and waits until all have arrived.
+     * Sends whole windows of messages for at least the given time, and waits until all have arrived.
      *
-     * @return the elapsed time in seconds
      * @throws IllegalStateException if messages are lost
      */
-    public double run(long count) {
+    public Run run(double seconds) {
+        long sentBefore = sent;
         long start = System.nanoTime();
-        send(count);
+        do {
+            send(window);
+        } while (System.nanoTime() - start < seconds * 1e9);
         awaitAll();
-        return (System.nanoTime() - start) / 1e9;
+        return new Run(sent - sentBefore, (System.nanoTime() - start) / 1e9);
     }
+
+    /** The number of messages in a run, and the time until the last one arrived. */
+    public record Run(long count, double seconds) {}
 
     /** Sends messages, parking while the window is full. */
     public void send(long count) {

@@ -1,6 +1,8 @@
 package dev.rafthttp.bench.measure;
 
 import com.google.errorprone.annotations.FormatMethod;
+import java.math.BigDecimal;
+import java.math.MathContext;
 import java.util.Locale;
 import org.HdrHistogram.Histogram;
 
@@ -44,9 +46,10 @@ public final class Lines {
                 "cpu %.2f us/msg  %.2f switches/msg", used.cpuNanos() / 1e3 / count, (double) used.switches() / count);
     }
 
-    /** Formats a number for display with at least three digits. */
+    /** Formats a number for display with three significant digits. */
     public static String number(double value) {
-        return format(value < 10 ? "%.2f" : value < 100 ? "%.1f" : "%,.0f", value);
+        double rounded = BigDecimal.valueOf(value).round(new MathContext(3)).doubleValue();
+        return rounded == 0 ? "0" : format(rounded < 10 ? "%.2f" : rounded < 100 ? "%.1f" : "%,.0f", rounded);
     }
 
     @FormatMethod

@@ -1,6 +1,6 @@
 package dev.rafthttp.bench.measure;
 
-import java.util.OptionalDouble;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -12,6 +12,7 @@ public enum Metric {
     MESSAGES("messages/s", "([\\d.]+) msg/s"),
     MEGABYTES("MB/s", "([\\d.]+) MB/s"),
     CPU("CPU µs per message", "cpu ([\\d.]+) us/msg"),
+    CPU_PER_MEGABYTE("CPU ms per MB", "cpu ([\\d.]+) ms/MB"),
     WIRE("wire bytes per message", "wire ([\\d.]+) B/msg"),
     RESIDENT("peak resident memory, MiB", "^resident ([\\d.]+) MiB"),
     SIDECAR_RESIDENT("peak resident memory per sidecar, MiB", "^sidecar resident ([\\d.]+) MiB"),
@@ -19,9 +20,6 @@ public enum Metric {
     P99("p99 µs", "p99=([\\d.]+)us"),
     MAX("max µs", "max=([\\d.]+)us"),
     SWITCHES("context switches per message", "us/msg  ([\\d.]+) switches/msg"),
-    SIDECARS_CPU("CPU µs per message (sidecars only)", "sidecars cpu ([\\d.]+) us/msg"),
-    SIDECARS_SWITCHES(
-            "context switches per message (sidecars only)", "sidecars cpu [\\d.]+ us/msg  ([\\d.]+) switches/msg"),
     PEERS_MESSAGES("messages/s", "(\\d+) messages per second in total"),
     PEERS_CPU("CPU µs per message", "([\\d.]+) us of CPU per message"),
     CPU_GROWTH("CPU per message relative to one peer", "([\\d.]+) x the CPU"),
@@ -40,8 +38,17 @@ public enum Metric {
         return title;
     }
 
-    public OptionalDouble in(String line) {
-        Matcher matcher = pattern.matcher(line);
-        return matcher.find() ? OptionalDouble.of(Double.parseDouble(matcher.group(1))) : OptionalDouble.empty();
+    /**
+     * Returns the first value of this metric in the output of a run.
+     *
+     * @throws IllegalArgumentException if there is none
+     */
+    public double in(List<String> lines) {
+        return lines.stream()
+                .map(pattern::matcher)
+                .filter(Matcher::find)
+                .mapToDouble(found -> Double.parseDouble(found.group(1)))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("cannot find " + title + " in the output " + lines));
     }
 }

@@ -1,118 +1,131 @@
 package dev.rafthttp.bench.report;
 
+import dev.rafthttp.bench.compare.Contender;
 import dev.rafthttp.bench.measure.Lines;
+import dev.rafthttp.bench.measure.Metric;
+import dev.rafthttp.bench.measure.Spread;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * A horizontal bar chart that compares one metric across transports. The axis starts at zero.
+ * A horizontal bar chart that compares one metric across transports. The axis starts at zero. A bar shows the median, and a whisker the range.
  *
  * @param id the name of the image file and of the page placeholder
  * @param title the metric and its unit
  */
-public record Chart(String id, String title, Better better, List<Bar> bars) {
-    /**
-     * Results that differ by less than this factor are treated as equal, because such differences are within the normal
-     * variation between runs.
-     */
-    private static final double NOISE = 1.1;
+record Chart(String id, String title, Better better, List<Bar> bars) {
+    /** A smaller factor is not worth listing as a loss, even if it is reproducible. */
+    private static final double MIN_LOSS = 1.1;
 
     private static final int WIDTH = 720;
-    private static final int LABEL_WIDTH = 230;
-    private static final int LONGEST_BAR = 400;
+    private static final int LABEL_WIDTH = 170;
+    private static final int LONGEST_BAR = 340;
     private static final int TOP = 52;
     private static final int ROW = 24;
 
     /** Whether higher or lower values are better. */
-    public enum Better {
+    enum Better {
         HIGHER,
         LOWER;
 
-        /** Returns whether a value is significantly worse than another. */
-        boolean isBehind(double value, double other) {
-            return this == HIGHER ? other > value * NOISE : value > other * NOISE;
+        static Better of(Metric metric) {
+            return metric == Metric.MESSAGES || metric == Metric.MEGABYTES ? HIGHER : LOWER;
         }
-    }
 
-    /** What a bar measures. */
-    public enum Kind {
-        /** A configuration of rafthttp. */
-        OURS,
-        /** A transport that a user could choose instead. */
-        ALTERNATIVE,
-        /** A lower bound that is not a usable transport. */
-        BASELINE
+        /** Returns how many times worse one median is than another. The factor is below 1 if it is better. */
+        double lossFactor(Spread value, Spread other) {
+            return this == HIGHER ? other.median() / value.median() : value.median() / other.median();
+        }
+
+        /** Describes a figure relative to another, as in "1.5 × worse". */
+        String verdict(Spread value, Spread other) {
+            if (!value.differsFrom(other)) {
+                return Spread.NO_DIFFERENCE;
+            }
+            double loss = lossFactor(value, other);
+            double factor = Math.max(loss, 1 / loss);
+            return Lines.format(factor < MIN_LOSS ? "%.2f × %s" : "%.1f × %s", factor, loss > 1 ? "worse" : "better");
+        }
     }
 
     /** One transport's result. */
-    public record Bar(String label, Kind kind, double value) {
-        boolean isOurs() {
-            return kind == Kind.OURS;
+    record Bar(Contender contender, Spread value) {
+        String color() {
+            if (contender.isOurs()) {
+                return contender.hasTls() ? "#7986cb" : "#d1d6f0";
+            }
+            return contender.hasTls() ? "#a7b6bd" : "#e3e8ea";
         }
 
-        String number() {
-            return Lines.number(value);
+        @Override
+        public String toString() {
+            return contender.title() + ": " + value;
         }
     }
 
     /** Returns the alt text for the chart image, which lists the chart's values. */
     String altText() {
-        return title + ": "
-                + bars.stream().map(bar -> bar.label() + " " + bar.number()).collect(Collectors.joining("; "));
+        return title + ". " + bars.stream().map(Bar::toString).collect(Collectors.joining("; "));
     }
 
-    /** Returns a table row for each rafthttp result that is significantly worse than the best alternative. */
+    /** Returns a table row for each rafthttp result that is clearly worse than an alternative, both with TLS. */
     List<String> losses() {
-        Comparator<Bar> byValue = Comparator.comparingDouble(Bar::value);
-        Optional<Bar> rival = bars.stream()
-                .filter(bar -> bar.kind() == Kind.ALTERNATIVE)
-                .max(better == Better.HIGHER ? byValue : byValue.reversed());
-        return rival.stream()
-                .flatMap(best -> bars.stream()
-                        .filter(bar -> bar.isOurs() && better.isBehind(bar.value(), best.value()))
-                        .map(bar -> Lines.format(
-                                "| %s | %s: %s | %s: %s | %.2f × |",
-                                title,
-                                bar.label(),
-                                bar.number(),
-                                best.label(),
-                                best.number(),
-                                bar.value() / best.value())))
+        List<String> rows = new ArrayList<>();
+        for (Bar ours : barsWithTls(true)) {
+            barsWithTls(false).stream()
+                    .filter(other -> isLoss(ours.value(), other.value()))
+                    .max(Comparator.comparingDouble(other -> better.lossFactor(ours.value(), other.value())))
+                    .ifPresent(best -> rows.add(Lines.format(
+                            "| %s | %s | %s | %s |", title, ours, best, better.verdict(ours.value(), best.value()))));
+        }
+        return rows;
+    }
+
+    private List<Bar> barsWithTls(boolean isOurs) {
+        return bars.stream()
+                .filter(bar -> bar.contender().hasTls() && bar.contender().isOurs() == isOurs)
                 .toList();
+    }
+
+    private boolean isLoss(Spread ours, Spread other) {
+        return ours.differsFrom(other) && better.lossFactor(ours, other) > MIN_LOSS;
     }
 
     /** Renders the chart on a white background, so that it remains readable on dark pages. */
     String svg() {
-        double largest = bars.stream().mapToDouble(Bar::value).max().orElseThrow();
+        double scale = LONGEST_BAR
+                / bars.stream().mapToDouble(bar -> bar.value().max()).max().orElseThrow();
         StringBuilder svg = new StringBuilder(Lines.format(
                 """
                 <svg xmlns="http://www.w3.org/2000/svg" width="%1$d" height="%2$d" viewBox="0 0 %1$d %2$d" \
                 font-family="Helvetica, Arial, sans-serif" font-size="13" fill="#212121">
                 <rect width="100%%" height="100%%" fill="#fff"/>
                 <text x="8" y="20" font-size="15" font-weight="bold">%3$s</text>
-                <text x="8" y="38" fill="#616161">%4$s is better</text>
+                <text x="8" y="38" fill="#616161">%4$s is better. Median and range of the rounds, with mutual TLS unless stated.</text>
                 """, WIDTH, TOP + ROW * bars.size() + 4, title, better == Better.HIGHER ? "Higher" : "Lower"));
         int y = TOP;
         for (Bar bar : bars) {
-            long length = Math.max(1, Math.round(LONGEST_BAR * bar.value() / largest));
+            long right = Math.round(scale * bar.value().max());
             svg.append(Lines.format(
                     """
-                    <text x="%d" y="%d" text-anchor="end">%s</text>
-                    <rect x="%d" y="%d" width="%d" height="18" fill="%s"/>
-                    <text x="%d" y="%d">%s</text>
+                    <g transform="translate(%d %d)">
+                    <text x="-8" y="14" text-anchor="end">%s</text>
+                    <rect width="%d" height="18" fill="%s"/>
+                    <path d="M%d 5v8m0 -4H%dm0 -4v8" fill="none" stroke="#212121"/>
+                    <text x="%d" y="14">%s</text>
+                    </g>
                     """,
-                    LABEL_WIDTH - 8,
-                    y + 14,
-                    bar.label(),
                     LABEL_WIDTH,
                     y,
-                    length,
-                    bar.isOurs() ? "#3f51b5" : "#b0bec5",
-                    LABEL_WIDTH + length + 6,
-                    y + 14,
-                    bar.number()));
+                    bar.contender().title(),
+                    Math.max(1, Math.round(scale * bar.value().median())),
+                    bar.color(),
+                    Math.round(scale * bar.value().min()),
+                    right,
+                    right + 6,
+                    bar.value()));
             y += ROW;
         }
         return svg.append("</svg>\n").toString();

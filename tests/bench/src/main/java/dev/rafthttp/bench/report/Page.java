@@ -1,8 +1,37 @@
 package dev.rafthttp.bench.report;
 
+import static dev.rafthttp.bench.compare.Contender.DIRECT;
+import static dev.rafthttp.bench.compare.Contender.ETCD;
+import static dev.rafthttp.bench.compare.Contender.ETCD_PROPOSALS;
+import static dev.rafthttp.bench.compare.Contender.GROUPS;
+import static dev.rafthttp.bench.compare.Contender.PROPOSALS;
+import static dev.rafthttp.bench.compare.Contender.RAFTHTTP;
+import static dev.rafthttp.bench.compare.Scenario.FIRST_SNAPSHOT;
+import static dev.rafthttp.bench.compare.Scenario.MIXED;
+import static dev.rafthttp.bench.compare.Scenario.PACED;
+import static dev.rafthttp.bench.compare.Scenario.REPLAY_100MBIT;
+import static dev.rafthttp.bench.compare.Scenario.SNAPSHOT;
+import static dev.rafthttp.bench.compare.Scenario.THROUGHPUT_128;
+import static dev.rafthttp.bench.compare.Scenario.THROUGHPUT_1M;
+import static dev.rafthttp.bench.measure.Metric.CPU;
+import static dev.rafthttp.bench.measure.Metric.MEGABYTES;
+import static dev.rafthttp.bench.measure.Metric.MESSAGES;
+import static dev.rafthttp.bench.measure.Metric.P50;
+import static dev.rafthttp.bench.measure.Metric.P99;
+import static dev.rafthttp.bench.measure.Metric.RESIDENT;
+import static dev.rafthttp.bench.measure.Metric.WIRE;
+
+import dev.rafthttp.bench.compare.Contender;
+import dev.rafthttp.bench.compare.Scenario;
+import dev.rafthttp.bench.measure.Metric;
+import dev.rafthttp.bench.measure.Table;
+import dev.rafthttp.bench.writes.WanRuns;
+import dev.rafthttp.bench.writes.WriteTable;
+import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -11,63 +40,91 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Renders the benchmark page from a template. The placeholders are <code>{{run}}</code>, <code>{{losses}}</code>, and
- * <code>{{ID}}</code> for each chart.
- *
- * @param run a description of the command, commit and machine
+ * Renders the benchmark page and its charts. Each <code>{{NAME}}</code> in the template stands for a chart, a table or
+ * a fact of the {@link Results}.
  */
-public record Page(String template, String run, List<Chart> charts) {
+public final class Page {
+    private static final Path TEMPLATE = Checkout.resolve("tests/bench/src/main/templates/benchmarks.md.in");
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{\\{([\\w-]+)}}");
 
+    private final Results results;
+    private final List<Chart> charts = new ArrayList<>();
+    private final Map<String, String> sections = new HashMap<>();
+
+    private Page(Results results) {
+        this.results = results;
+    }
+
     /**
-     * Writes {@code design/benchmarks.md} and {@code images/bench-ID.svg} under the given directory.
+     * Returns the content of every file that publishes results, by its path in the checkout.
      *
-     * @throws IllegalStateException if the template refers to a missing chart
+     * @throws IllegalStateException if a contender's result is missing
      */
-    public void write(Path docs) throws IOException {
-        Map<String, String> values = new HashMap<>();
-        values.put("run", run);
-        values.put(
+    public static Map<String, String> render(Results results) throws IOException {
+        Page page = new Page(results);
+        page.addCharts();
+        page.addTables();
+        Map<String, String> files = new HashMap<>(new Summary(results).render());
+        files.put("docs/design/benchmarks.md", page.fill(Files.readString(TEMPLATE)));
+        page.charts.forEach(chart -> files.put("docs/" + imageOf(chart), chart.svg()));
+        return files;
+    }
+
+    private void addCharts() {
+        List<Contender> transports = THROUGHPUT_1M.contenders();
+        List<Contender> kinds = List.of(DIRECT, RAFTHTTP, PROPOSALS, GROUPS, ETCD, ETCD_PROPOSALS);
+        addChart("small", "Messages per second, 128 B entries", THROUGHPUT_128, MESSAGES, transports);
+        addChart("large", "MB per second, 1 MiB entries", THROUGHPUT_1M, MEGABYTES);
+        addChart("kinds", "Messages per second by kind, 128 B entries", THROUGHPUT_128, MESSAGES, kinds);
+        addChart("snapshot", "MB per second, snapshot in a warm process", SNAPSHOT, MEGABYTES);
+        addChart("first-snapshot", "MB per second, first snapshot of a new process", FIRST_SNAPSHOT, MEGABYTES);
+        addChart("p50", "Median latency at 2,000 messages/s, µs", PACED, P50);
+        addChart("p99", "p99 latency at 2,000 messages/s, µs", PACED, P99);
+        addChart("heartbeat", "p99 latency of heartbeats under load, µs", MIXED, P99);
+        addChart("paced-cpu", "CPU per message at 2,000 messages/s, µs", PACED, CPU);
+        addChart("memory", "Peak resident memory at 2,000 messages/s, MiB", PACED, RESIDENT);
+        addChart("wire", "IP bytes per message at 100 Mbit/s", REPLAY_100MBIT, WIRE);
+        addChart("slow-link", "Messages per second at 100 Mbit/s", REPLAY_100MBIT, MESSAGES);
+    }
+
+    private void addChart(String id, String title, Scenario scenario, Metric metric) {
+        addChart(id, title, scenario, metric, scenario.contenders());
+    }
+
+    private void addChart(String id, String title, Scenario scenario, Metric metric, List<Contender> contenders) {
+        Table table = results.table(scenario.toString());
+        List<Chart.Bar> bars = contenders.stream()
+                .map(contender -> new Chart.Bar(contender, table.get(metric.title(), contender.title())))
+                .toList();
+        Chart chart = new Chart(id, title, Chart.Better.of(metric), bars);
+        charts.add(chart);
+        String warning = table.disturbance().map(text -> "\n\n" + text).orElse("");
+        sections.put(id, "![" + chart.altText() + "](../" + imageOf(chart) + ")" + warning);
+    }
+
+    private void addTables() {
+        addTable(Results.MICRORAFT_STORE, results.fact("disk"));
+        addTable(Results.GO_STORE, results.fact("disk"));
+        addTable(Results.HASHICORP_STORE, "Log in memory");
+        addTable(Results.WAN, WanRuns.LINK.toString());
+        sections.put(
                 "losses",
                 charts.stream().flatMap(chart -> chart.losses().stream()).collect(Collectors.joining("\n")));
-        charts.forEach(chart -> values.put(chart.id(), "![" + chart.altText() + "](../" + imageOf(chart.id()) + ")"));
-        String text = PLACEHOLDER.matcher(template).replaceAll(found -> {
-            String value = values.get(found.group(1));
-            if (value == null) {
-                throw new IllegalStateException("no measurement for template placeholder " + found.group());
-            }
-            return Matcher.quoteReplacement(value);
+    }
+
+    private void addTable(String name, String title) {
+        sections.put(
+                name, results.table(name).markdown(title, WriteTable.RATIOS).strip());
+    }
+
+    private String fill(String template) {
+        return PLACEHOLDER.matcher(template).replaceAll(found -> {
+            String section = sections.get(found.group(1));
+            return Matcher.quoteReplacement(section != null ? section : results.fact(found.group(1)));
         });
-        Files.createDirectories(docs.resolve("design"));
-        Files.writeString(fileIn(docs), text);
-        Files.createDirectories(docs.resolve("images"));
-        for (Chart chart : charts) {
-            Files.writeString(docs.resolve(imageOf(chart.id())), chart.svg());
-        }
     }
 
-    /**
-     * Replaces the text between {@code <!--NAME-->} and {@code <!--/NAME-->} in an existing page.
-     *
-     * @throws IllegalStateException if the page has no such section
-     */
-    public static void replaceSection(Path file, String name, String text) throws IOException {
-        String page = Files.readString(file);
-        String opening = "<!--" + name + "-->\n";
-        int start = page.indexOf(opening);
-        int end = page.indexOf("<!--/" + name + "-->");
-        if (start < 0 || end < start) {
-            throw new IllegalStateException("missing or unterminated section " + opening.strip() + " in " + file);
-        }
-        Files.writeString(file, page.substring(0, start) + opening + "\n" + text + "\n" + page.substring(end));
-    }
-
-    /** Returns the benchmark page under a documentation directory. */
-    public static Path fileIn(Path docs) {
-        return docs.resolve("design/benchmarks.md");
-    }
-
-    static String imageOf(String chart) {
-        return "images/bench-" + chart + ".svg";
+    private static String imageOf(Chart chart) {
+        return "images/bench-" + chart.id() + ".svg";
     }
 }

@@ -1,73 +1,101 @@
 package dev.rafthttp.bench.report;
 
+import dev.rafthttp.bench.measure.Table;
 import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.MathContext;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Reads figures from the benchmark page, which is the only record of a run. Each method throws an {@link
- * IllegalStateException} if the page lacks the figure.
+ * The record of a report, from which all published figures are generated. Its file has tab-separated fields. A line is
+ * either the name and text of a fact about the run, or a table's name, a row, a column, and the value of each round.
  */
-public record Results(String page) {
-    /** Reads {@code design/benchmarks.md} under the given directory. */
-    public static Results read(Path docs) throws IOException {
-        return new Results(Files.readString(Page.fileIn(docs)));
-    }
+public final class Results {
+    /** The file's path in the checkout. */
+    public static final String FILE = "docs/design/benchmarks.tsv";
 
-    /** Returns the commit at which the charts were measured. */
-    String commit() {
-        return find("(?m)^Commit `([^`]+)`", "commit");
-    }
+    /** The names of the stores' tables. The other tables are named after their scenarios. */
+    public static final String GO_STORE = "go-store";
 
-    /** Returns the Java version and the options of the programs in the charts. */
-    String java() {
-        return find("(?m)^Commit .*?, (Java [^,]+),", "Java version").replaceFirst("with (.*)", "with `$1`");
-    }
+    public static final String HASHICORP_STORE = "hashicorp-store";
+    public static final String MICRORAFT_STORE = "microraft-store";
+    public static final String WAN = "wan";
 
-    /** Returns the value of a bar, which the chart's alternative text states. */
-    double bar(String chart, String label) {
-        return number(find(
-                "[:;] " + Pattern.quote(label) + " ([\\d,.]+)(?:;.*)?]\\(\\.\\./" + Page.imageOf(chart) + "\\)",
-                "bar '" + label + "' in chart " + chart));
-    }
+    private static final MathContext PRECISION = new MathContext(5);
 
-    /**
-     * Returns a cell of a store's table.
-     *
-     * @param table the beginning of the table's first heading
-     */
-    double cell(String section, String table, String row, String column) {
-        String what = "cell '" + row + "', '" + column + "' in table '" + table + "' of section " + section;
-        List<List<String>> lines = find(
-                        "(?s)<!--" + section + "-->(?:(?!<!--).)*?\n(\\| " + Pattern.quote(table) + ".*?)\n\n", what)
-                .lines()
-                .map(line -> Stream.of(line.split("\\|")).map(String::strip).toList())
-                .toList();
-        int index = lines.get(0).indexOf(column);
-        return lines.stream()
-                .filter(cells -> index > 0 && cells.get(1).equals(row))
-                .mapToDouble(cells -> number(cells.get(index)))
-                .findFirst()
-                .orElseThrow(() -> missing(what));
-    }
+    private final Map<String, String> facts = new LinkedHashMap<>();
+    private final Map<String, Table> tables = new LinkedHashMap<>();
 
-    private String find(String regex, String what) {
-        Matcher matcher = Pattern.compile(regex).matcher(page);
-        if (!matcher.find()) {
-            throw missing(what);
+    public static Results read(Path file) throws IOException {
+        Results results = new Results();
+        for (String line : Files.readAllLines(file)) {
+            String[] fields = line.split("\t", -1);
+            if (fields.length == 2) {
+                results.putFact(fields[0], fields[1]);
+            } else if (fields.length > 3) {
+                Table table = results.tables.computeIfAbsent(fields[0], name -> new Table());
+                Stream.of(fields).skip(3).forEach(value -> table.add(fields[1], fields[2], Double.parseDouble(value)));
+            } else {
+                throw new IOException("invalid line in " + file + ": expected 2 fields or at least 4: " + line);
+            }
         }
-        return matcher.group(1);
+        return results;
     }
 
-    private static double number(String text) {
-        return Double.parseDouble(text.replace(",", ""));
+    public void write(Path file) throws IOException {
+        List<String> lines = new ArrayList<>();
+        facts.forEach((name, text) -> lines.add(name + "\t" + text));
+        for (Map.Entry<String, Table> table : tables.entrySet()) {
+            table.getValue()
+                    .cells()
+                    .forEach((cell, values) ->
+                            lines.add(String.join("\t", table.getKey(), cell.row(), cell.column(), format(values))));
+        }
+        Files.write(file, lines);
     }
 
-    private static IllegalStateException missing(String what) {
-        return new IllegalStateException("the benchmark page has no " + what);
+    private static String format(List<Double> values) {
+        return values.stream()
+                .map(value -> BigDecimal.valueOf(value).round(PRECISION).toPlainString())
+                .collect(Collectors.joining("\t"));
+    }
+
+    public void putFact(String name, String text) {
+        facts.put(name, text);
+    }
+
+    public void putTable(String name, Table table) {
+        tables.put(name, table);
+    }
+
+    public boolean hasTable(String name) {
+        return tables.containsKey(name);
+    }
+
+    public String fact(String name) {
+        return require(facts, name);
+    }
+
+    Table table(String name) {
+        return require(tables, name);
+    }
+
+    boolean isDisturbed() {
+        return tables.values().stream().anyMatch(table -> table.disturbance().isPresent());
+    }
+
+    private static <T> T require(Map<String, T> entries, String name) {
+        T entry = entries.get(name);
+        if (entry == null) {
+            throw new IllegalStateException("missing '" + name + "' in the benchmark results");
+        }
+        return entry;
     }
 }

@@ -1,102 +1,147 @@
 package dev.rafthttp.bench.report;
 
-import static dev.rafthttp.bench.report.Chart.Better.HIGHER;
-import static dev.rafthttp.bench.report.Chart.Better.LOWER;
+import static dev.rafthttp.bench.compare.Contender.ETCD;
+import static dev.rafthttp.bench.compare.Contender.ETCD_3_4;
+import static dev.rafthttp.bench.compare.Contender.GRPC;
+import static dev.rafthttp.bench.compare.Contender.RAFTHTTP;
+import static dev.rafthttp.bench.compare.Scenario.FIRST_SNAPSHOT;
+import static dev.rafthttp.bench.compare.Scenario.MIXED;
+import static dev.rafthttp.bench.compare.Scenario.PACED;
+import static dev.rafthttp.bench.compare.Scenario.SNAPSHOT;
+import static dev.rafthttp.bench.compare.Scenario.THROUGHPUT_128;
+import static dev.rafthttp.bench.compare.Scenario.THROUGHPUT_1M;
+import static dev.rafthttp.bench.measure.Metric.CPU;
+import static dev.rafthttp.bench.measure.Metric.MEGABYTES;
+import static dev.rafthttp.bench.measure.Metric.MESSAGES;
+import static dev.rafthttp.bench.measure.Metric.P99;
+import static dev.rafthttp.bench.measure.Metric.RESIDENT;
+import static dev.rafthttp.bench.writes.StoreKind.GO_ETCD;
+import static dev.rafthttp.bench.writes.StoreKind.GO_ETCD_MERGED;
+import static dev.rafthttp.bench.writes.StoreKind.GO_SIDECAR;
+import static dev.rafthttp.bench.writes.StoreKind.HASHICORP_SIDECAR;
+import static dev.rafthttp.bench.writes.StoreKind.HASHICORP_TCP;
+import static dev.rafthttp.bench.writes.StoreKind.MICRORAFT;
+import static dev.rafthttp.bench.writes.StoreKind.MICRORAFT_GRPC;
 
+import dev.rafthttp.bench.compare.Contender;
+import dev.rafthttp.bench.compare.Scenario;
 import dev.rafthttp.bench.measure.Lines;
+import dev.rafthttp.bench.measure.Metric;
+import dev.rafthttp.bench.measure.Spread;
+import dev.rafthttp.bench.measure.Table;
 import dev.rafthttp.bench.report.Chart.Better;
+import dev.rafthttp.bench.writes.StoreKind;
+import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.nio.file.Files;
+import java.util.Map;
 
 /** The tables that other pages quote from the benchmark page. Their rows are fixed, whichever side wins. */
-public record Summary(Results results) {
-    /** The label of the configuration that the guide recommends. */
-    public static final String EXECUTOR = "rafthttp on your executor";
+record Summary(Results results) {
+    private static final String README = "README.md";
+    private static final String COMPARISON = "docs/design/comparison.md";
+    private static final String OPENING = "<!--benchmarks-->\n";
+    private static final String CLOSING = "<!--/benchmarks-->";
 
-    /** The label of its counterpart. */
-    public static final String GOROUTINE = "etcd with a Raft goroutine";
-
-    private static final String SECTION = "benchmarks";
     private static final String WRITES = "64 writers: writes/s";
+    private static final String COLD_WRITES = "64 writers, cold: writes/s";
+    private static final String ONE_WRITER = "1 writer: writes/s";
 
-    /** Updates the README and the comparison from the benchmark page of a checkout. */
-    public static void update(Path checkout) throws IOException {
-        Summary summary = new Summary(Results.read(checkout.resolve("docs")));
-        Page.replaceSection(checkout.resolve("README.md"), SECTION, summary.readme());
-        Page.replaceSection(checkout.resolve("docs/design/comparison.md"), SECTION, summary.comparison());
+    /** Returns the README and the comparison with their tables replaced, by their paths in the checkout. */
+    Map<String, String> render() throws IOException {
+        return Map.of(README, withTable(README, readme()), COMPARISON, withTable(COMPARISON, comparison()));
     }
 
-    /** Returns the README's table, with its caption. */
-    public String readme() {
-        return Lines.format("""
-                        These are medians from the [benchmarks](docs/design/benchmarks.md) of commit `%s`, on one machine over loopback.
-                        The library runs on %s in every row.
+    private String withTable(String file, String table) throws IOException {
+        String page = Files.readString(Checkout.resolve(file));
+        int start = page.indexOf(OPENING);
+        int end = page.indexOf(CLOSING);
+        if (start < 0 || end < start) {
+            throw new IllegalStateException("missing or unterminated section " + OPENING.strip() + " in " + file);
+        }
+        String warning = results.isDisturbed()
+                ? "\nThe machine's host withheld CPU time in some rounds, which the benchmark page marks.\n"
+                : "";
+        return page.substring(0, start) + OPENING + "\n" + table + warning + "\n" + page.substring(end);
+    }
+
+    private String readme() {
+        return Lines.format(
+                        """
+                        From the [benchmarks](docs/design/benchmarks.md) of commit `%s`, on one machine over loopback: medians and ranges
+                        of %s. The library runs on %s, against %s.
 
                         | Measurement | rafthttp | etcd's transport | rafthttp is |
                         |---|---:|---:|---|
-                        | **The library, with the callback on one Raft thread** | | | |
-                        """, results.commit(), results.java())
-                + library("Messages/s, 128 B entries", "small", HIGHER, GOROUTINE)
-                + library("p99 latency at 2,000 messages/s, µs", "p99", LOWER, GOROUTINE)
-                + library("p99 latency of heartbeats on a saturated link, µs", "heartbeat", LOWER, GOROUTINE)
-                + library("CPU per message at 2,000 messages/s, µs", "paced-cpu", LOWER, GOROUTINE)
-                + library("Resident memory at 2,000 messages/s, MiB", "memory", LOWER, GOROUTINE)
-                + "| **A Go store behind sidecars, with its log on disk** | | | |\n"
-                + onDisk("Writes/s, 64 writers", WRITES, "etcd")
-                + onDisk("The same, in the first 5 s (JVM warm-up)", "64 writers, first 5 s: writes/s", "etcd")
-                + onDisk("Writes/s, one writer", "1 writer: writes/s", "etcd");
+                        | **The library, with mutual TLS and one Raft thread** | | | |
+                        """, results.fact("commit"), results.fact("rounds"), results.fact("java"), results.fact("etcd"))
+                + library("Messages/s, 128 B entries", THROUGHPUT_128, MESSAGES, ETCD)
+                + library("MB/s, 1 MiB entries", THROUGHPUT_1M, MEGABYTES, ETCD)
+                + library("MB/s, a 512 MiB snapshot to disk", SNAPSHOT, MEGABYTES, ETCD)
+                + library("The same, right after a start (JVM warm-up)", FIRST_SNAPSHOT, MEGABYTES, ETCD)
+                + library("p99 latency at 2,000 messages/s, µs", PACED, P99, ETCD)
+                + library("p99 latency of heartbeats on a saturated link, µs", MIXED, P99, ETCD)
+                + library("CPU per message at 2,000 messages/s, µs", PACED, CPU, ETCD)
+                + library("Resident memory at 2,000 messages/s, MiB", PACED, RESIDENT, ETCD)
+                + "| **A Go store behind sidecars, with its log on disk and no TLS** | | | |\n"
+                + goStore("Writes/s, 64 writers", WRITES, GO_ETCD)
+                + goStore("The same, in the first 5 s (JVM warm-up)", COLD_WRITES, GO_ETCD)
+                + goStore("Writes/s, one writer", ONE_WRITER, GO_ETCD);
     }
 
-    /** Returns the comparison's table, with its caption. */
-    public String comparison() {
+    private String comparison() {
         return Lines.format("""
-                        From the [benchmarks](benchmarks.md) of commit `%s`:
+                        Medians and ranges from the [benchmarks](benchmarks.md) of commit `%s`:
 
                         | Alternative, and measurement | rafthttp | Alternative | rafthttp is |
                         |---|---:|---:|---|
-                        | **etcd's transport in a Go store,** against sidecars | | | |
-                        """, results.commit())
-                + onDisk("Writes/s, 64 writers", WRITES, "etcd")
-                + onDisk("The same, if the node merges its appends as a sidecar does", WRITES, "etcd, merged")
-                + onDisk("Writes/s, one writer", "1 writer: writes/s", "etcd")
-                + row(
+                        | **etcd's transport in a Go store,** against sidecars, without TLS | | | |
+                        """, results.fact("commit"))
+                + goStore("Writes/s, 64 writers", WRITES, GO_ETCD)
+                + goStore("The same, if the node merges its appends as a sidecar does", WRITES, GO_ETCD_MERGED)
+                + goStore("Writes/s, one writer", ONE_WRITER, GO_ETCD)
+                + store(
                         "Writes/s over a lossy 10 Mbit/s link, on which the sidecars compress",
-                        results.cell("wan", "10 Mbit/s", WRITES, "sidecars"),
-                        results.cell("wan", "10 Mbit/s", WRITES, "etcd"),
-                        HIGHER)
-                + "| **A gRPC stream in Java,** against the library with `callbackExecutor` | | | |\n"
-                + library("Messages/s, 128 B entries", "small", HIGHER, "gRPC")
-                + library("p99 latency at 2,000 messages/s, µs", "p99", LOWER, "gRPC")
-                + row(
+                        Results.WAN,
+                        WRITES,
+                        GO_SIDECAR,
+                        GO_ETCD)
+                + "| **etcd 3.4's transport,** against the library, with mutual TLS | | | |\n"
+                + library("Messages/s, 128 B entries", THROUGHPUT_128, MESSAGES, ETCD_3_4)
+                + library("MB/s, 1 MiB entries", THROUGHPUT_1M, MEGABYTES, ETCD_3_4)
+                + "| **A gRPC stream in Java,** against the library, with mutual TLS | | | |\n"
+                + library("Messages/s, 128 B entries", THROUGHPUT_128, MESSAGES, GRPC)
+                + library("MB/s, 1 MiB entries", THROUGHPUT_1M, MEGABYTES, GRPC)
+                + library("p99 latency at 2,000 messages/s, µs", PACED, P99, GRPC)
+                + store(
                         "Writes/s of a MicroRaft store, through its adapter",
-                        results.bar("store-java", "rafthttp"),
-                        results.bar("store-java", "gRPC"),
-                        HIGHER)
-                + "| **hashicorp/raft's `NetworkTransport`,** against sidecars | | | |\n"
-                + row(
-                        "Writes/s, 64 writers",
-                        results.cell("writes-hashicorp", "Log in memory", WRITES, "hashicorp/raft, sidecars"),
-                        results.cell("writes-hashicorp", "Log in memory", WRITES, "NetworkTransport"),
-                        HIGHER);
+                        Results.MICRORAFT_STORE,
+                        WRITES,
+                        MICRORAFT,
+                        MICRORAFT_GRPC)
+                + "| **hashicorp/raft's `NetworkTransport`,** against sidecars, without TLS | | | |\n"
+                + store("Writes/s, 64 writers", Results.HASHICORP_STORE, WRITES, HASHICORP_SIDECAR, HASHICORP_TCP);
     }
 
-    private String library(String title, String chart, Better better, String alternative) {
-        return row(title, results.bar(chart, EXECUTOR), results.bar(chart, alternative), better);
-    }
-
-    private String onDisk(String title, String row, String alternative) {
+    private String library(String title, Scenario scenario, Metric metric, Contender alternative) {
+        Table table = results.table(scenario.toString());
         return row(
                 title,
-                results.cell("writes", "Log on disk", row, "sidecars"),
-                results.cell("writes", "Log on disk", row, alternative),
-                HIGHER);
+                table.get(metric.title(), RAFTHTTP.title()),
+                table.get(metric.title(), alternative.title()),
+                Better.of(metric));
     }
 
-    static String row(String title, double ours, double theirs, Better better) {
-        String factor = Lines.format("%.1f ×", Math.max(ours, theirs) / Math.min(ours, theirs));
-        String verdict = better.isBehind(ours, theirs)
-                ? factor + " worse"
-                : better.isBehind(theirs, ours) ? factor + " better" : "about equal";
-        return Lines.format("| %s | %s | %s | %s |\n", title, Lines.number(ours), Lines.number(theirs), verdict);
+    private String goStore(String title, String figure, StoreKind alternative) {
+        return store(title, Results.GO_STORE, figure, GO_SIDECAR, alternative);
+    }
+
+    private String store(String title, String name, String figure, StoreKind ours, StoreKind alternative) {
+        Table table = results.table(name);
+        return row(title, table.get(figure, ours.title()), table.get(figure, alternative.title()), Better.HIGHER);
+    }
+
+    private static String row(String title, Spread ours, Spread theirs, Better better) {
+        return Lines.format("| %s | %s | %s | %s |\n", title, ours, theirs, better.verdict(ours, theirs));
     }
 }

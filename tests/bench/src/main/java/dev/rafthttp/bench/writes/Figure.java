@@ -3,7 +3,6 @@ package dev.rafthttp.bench.writes;
 /** A metric of a store benchmark. "Proxy" refers to a member's sidecar or HAProxy process. */
 public enum Figure {
     START_SECONDS("time to elect a leader, s"),
-    START_CPU("CPU seconds per proxy"),
     CATCH_UP("time to catch up, s"),
     WRITES("writes/s"),
     P50("p50, ms"),

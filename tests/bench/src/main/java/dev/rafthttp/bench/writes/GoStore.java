@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 final class GoStore implements Store {
     private static final int MEMBERS = 3;
     private static final int NO_LEADER = -1;
-    private static final Duration ELECTION_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration ELECTION_TIMEOUT = Duration.ofMinutes(3);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
     private static final Pattern LEADER = Pattern.compile("\"leader\": \"([1-9])\"");
     private static final Pattern APPLIED = Pattern.compile("\"applied\": (\\d+)");
@@ -84,7 +84,7 @@ final class GoStore implements Store {
             throws IOException {
         this.kind = kind;
         this.size = size;
-        List<URI> loopback = freeUrls();
+        List<URI> loopback = SidecarProcess.peerUrls(MEMBERS, kind == StoreKind.GO_SIDECAR_TLS);
         peerUrls = link == null ? loopback : onLink(loopback, link::dialUrl);
         listenUrls = link == null ? loopback : onLink(loopback, link::listenUrl);
         program = build(kind);
@@ -92,7 +92,7 @@ final class GoStore implements Store {
         try {
             long start = System.nanoTime();
             switch (kind) {
-                case GO_SIDECAR, GO_SIDECAR_UNMERGED, HASHICORP_SIDECAR ->
+                case GO_SIDECAR, GO_SIDECAR_TLS, GO_SIDECAR_UNMERGED, HASHICORP_SIDECAR ->
                     startWithSidecars(Objects.requireNonNull(launcher), link != null);
                 case GO_HAPROXY -> startWithHaproxy();
                 case GO_ETCD_MERGED -> startWithoutProxies("etcd-merged");
@@ -101,8 +101,7 @@ final class GoStore implements Store {
                 default -> startWithoutProxies("etcd");
             }
             awaitLeader();
-            Sample elected = Sample.EMPTY.with(Figure.START_SECONDS, (System.nanoTime() - start) / 1e9);
-            startup = proxies.isEmpty() ? elected : elected.with(Figure.START_CPU, cpuNanos(proxies) / 1e9 / MEMBERS);
+            startup = Sample.EMPTY.with(Figure.START_SECONDS, (System.nanoTime() - start) / 1e9);
         } catch (IOException | RuntimeException e) {
             stop();
             directory.close();
@@ -111,7 +110,7 @@ final class GoStore implements Store {
     }
 
     /** Builds the store. {@code store.mod} replaces the sidecar client with the alternative transports. */
-    private static Path build(StoreKind kind) {
+    static Path build(StoreKind kind) {
         Path sources = Checkout.resolve(kind.isHashicorp() ? "examples/hashicorp-raft" : "examples/etcd-raft");
         Path program = Checkout.resolve("tests/bench/target/" + kind);
         Path module = kind.hasSidecars() || kind.isHashicorp()

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A store built on a Java Raft library. It runs together with its clients in a {@link LibraryProcess}. */
 final class LibraryStore implements Store {
-    /** The same JVM options that the {@code compare} command uses by default. */
+    /** A large heap, because one JVM contains all members and their clients. */
     private static final List<String> JAVA_OPTIONS = List.of("-Xmx2g", "-XX:+UseParallelGC");
 
     private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(10);

@@ -27,7 +27,7 @@ public enum LogLocation {
      * Returns the table title. It includes the file system type, so that readers can tell whether the logs were really
      * stored on a disk.
      */
-    String title() throws IOException {
+    public String title() throws IOException {
         return (this == MEMORY ? "Log in memory (" : "Log on disk (")
                 + Files.getFileStore(directory).type() + ")";
     }

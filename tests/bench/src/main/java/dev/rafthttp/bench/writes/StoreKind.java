@@ -20,6 +20,9 @@ public enum StoreKind {
     GO_HAPROXY("HAProxy"),
     /** One sidecar per member, which is the store's normal configuration. */
     GO_SIDECAR("sidecars"),
+    /** Sidecars with mutual TLS between them. */
+    GO_SIDECAR_TLS("sidecars with TLS"),
+
     GO_SIDECAR_UNMERGED("sidecars, unmerged"),
     /** A transport that sends each message directly to the peer in its own HTTP request. */
     GO_POST("POST per message"),
@@ -38,21 +41,26 @@ public enum StoreKind {
     }
 
     /** Returns the column heading. */
-    String title() {
+    public String title() {
         return title;
     }
 
     public boolean hasSidecars() {
-        return this == GO_SIDECAR || this == GO_SIDECAR_UNMERGED || this == HASHICORP_SIDECAR;
+        return this == GO_SIDECAR || this == GO_SIDECAR_TLS || this == GO_SIDECAR_UNMERGED || this == HASHICORP_SIDECAR;
     }
 
-    public boolean isHashicorp() {
+    boolean isHashicorp() {
         return this == HASHICORP_TCP || this == HASHICORP_SIDECAR;
     }
 
     /** Returns whether the store uses a JVM and therefore needs a warm-up. */
     boolean hasJvm() {
         return hasSidecars() || this == MICRORAFT || this == MICRORAFT_GRPC;
+    }
+
+    /** Builds the program of a Go store. */
+    public void build() {
+        GoStore.build(this);
     }
 
     /**

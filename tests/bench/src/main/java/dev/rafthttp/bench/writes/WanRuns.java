@@ -2,6 +2,8 @@ package dev.rafthttp.bench.writes;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import dev.rafthttp.bench.measure.Host;
+import dev.rafthttp.bench.measure.Table;
 import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.WanLink;
 import dev.rafthttp.testkit.WriteLoad;
@@ -23,7 +25,7 @@ import java.util.function.LongFunction;
  */
 public record WanRuns(int warmUpSeconds, int seconds, int snapshotMib, int rounds, Path launcher) {
     private static final List<StoreKind> KINDS = List.of(StoreKind.GO_ETCD, StoreKind.GO_SIDECAR);
-    private static final WanLink.Profile LINK = new WanLink.Profile(40, 0.1, 10, 100);
+    public static final WanLink.Profile LINK = new WanLink.Profile(40, 0.1, 10, 100);
     private static final int WRITERS = 64;
     private static final int LEADER = 0;
     private static final int FOLLOWER = 2;
@@ -41,35 +43,34 @@ public record WanRuns(int warmUpSeconds, int seconds, int snapshotMib, int round
     private static final Duration CATCH_UP_TIMEOUT = Duration.ofMinutes(5);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
+    /** Fails if this process cannot create the link, which requires root. */
+    public static void checkLink() throws IOException {
+        openLink().close();
+    }
+
+    private static WanLink openLink() throws IOException {
+        return new WanLink(LINK, 0, Checkout.resolve("tests/bench/target"));
+    }
+
     /**
-     * Runs all rounds, alternating between the transports.
+     * Runs all rounds on one transport, then on the other. They need not take turns, because the link limits them.
      *
      * @param progress receives one line per measurement
      */
-    public WriteTable measure(PrintWriter progress) throws IOException, InterruptedException {
-        WriteTable table = new WriteTable(LINK.toString(), KINDS, progress);
-        String snapshot = snapshotMib + " MiB snapshot";
-        String resets = snapshot + ", up to " + RESETS + " resets " + RESET_INTERVAL.toSeconds() + " s apart";
-        for (int round = 0; round < rounds; round++) {
-            for (StoreKind kind : KINDS) {
-                try (WanLink link = new WanLink(LINK, round, Checkout.resolve("tests/bench/target"));
-                        GoStore store = new GoStore(kind, LogLocation.MEMORY, Values.BYTES, launcher, link)) {
-                    Sample writes = measureWrites(store, kind.hasJvm() ? warmUpSeconds : 1);
-                    table.add(kind, WriteRuns.phase(WRITERS), writes, Figure.WRITES, Figure.P50, Figure.P99);
-
-                    stopFollower(store);
-                    write(store, "data-", snapshotMib * ((1 << 20) / Values.BYTES), Values::random);
-                    table.add(kind, snapshot, measureCatchUp(store, link, 0), Figure.CATCH_UP);
-
-                    stopFollower(store);
-                    table.add(kind, resets, measureCatchUp(store, link, RESETS), Figure.CATCH_UP);
-                }
+    public Table measure(Host host, PrintWriter progress) throws IOException, InterruptedException {
+        WriteTable table = new WriteTable(host, progress);
+        for (StoreKind kind : KINDS) {
+            try (WanLink link = openLink();
+                    GoStore store = new GoStore(kind, LogLocation.MEMORY, Values.BYTES, launcher, link)) {
+                measureWrites(kind, store, table);
+                measureSnapshots(kind, store, link, table);
             }
         }
-        return table;
+        return table.finish();
     }
 
-    private Sample measureWrites(GoStore store, int warmUp) throws IOException, InterruptedException {
+    private void measureWrites(StoreKind kind, GoStore store, WriteTable table)
+            throws IOException, InterruptedException {
         store.transferLeadership(LEADER);
         AtomicLong seeds = new AtomicLong();
         try (HttpWriters clients = store.connect(WRITERS)) {
@@ -77,8 +78,27 @@ public record WanRuns(int warmUpSeconds, int seconds, int snapshotMib, int round
                 long seed = seeds.getAndIncrement();
                 client.write("record-" + seed % WRITERS, Values.records(seed));
             });
-            TimedWrites.run(writers, warmUp);
-            return store.measure(writers, seconds);
+            TimedWrites.run(writers, kind.hasJvm() ? warmUpSeconds : 1);
+            for (int round = 0; round < rounds; round++) {
+                Sample sample = table.measure(kind, () -> store.measure(writers, seconds));
+                table.add(kind, WriteRuns.phase(WRITERS), sample, Figure.WRITES, Figure.P50, Figure.P99);
+            }
+        }
+    }
+
+    private void measureSnapshots(StoreKind kind, GoStore store, WanLink link, WriteTable table)
+            throws IOException, InterruptedException {
+        String phase =
+                snapshotMib + " MiB snapshot, up to " + RESETS + " resets " + RESET_INTERVAL.toSeconds() + " s apart";
+        stopFollower(store);
+        write(store, "data-", snapshotMib * ((1 << 20) / Values.BYTES), Values::random);
+        for (int round = 0; round < rounds; round++) {
+            Sample sample = table.measure(kind, () -> {
+                Sample catchUp = measureCatchUp(store, link);
+                stopFollower(store);
+                return catchUp;
+            });
+            table.add(kind, phase, sample, Figure.CATCH_UP);
         }
     }
 
@@ -99,8 +119,7 @@ public record WanRuns(int warmUpSeconds, int seconds, int snapshotMib, int round
     }
 
     /** Measures the time from the restart of the follower until it has applied all entries. */
-    private static Sample measureCatchUp(GoStore store, WanLink link, int maxResets)
-            throws IOException, InterruptedException {
+    private static Sample measureCatchUp(GoStore store, WanLink link) throws IOException, InterruptedException {
         write(store, "missed-", MISSED_WRITES, Long::toString);
         long target = store.appliedIndex(LEADER).orElseThrow();
         long start = System.nanoTime();
@@ -112,7 +131,7 @@ public record WanRuns(int warmUpSeconds, int seconds, int snapshotMib, int round
                 throw new IllegalStateException("the follower did not reach index " + target + " within "
                         + CATCH_UP_TIMEOUT.toSeconds() + " s\n" + store.logs());
             }
-            if (resets < Math.min(maxResets, elapsed / RESET_INTERVAL.toNanos())) {
+            if (resets < Math.min(RESETS, elapsed / RESET_INTERVAL.toNanos())) {
                 link.resetConnections();
                 resets++;
             }

@@ -1,15 +1,15 @@
 package dev.rafthttp.bench.writes;
 
 import static dev.rafthttp.bench.writes.Figure.CPU;
-import static dev.rafthttp.bench.writes.Figure.P50;
 import static dev.rafthttp.bench.writes.Figure.P99;
 import static dev.rafthttp.bench.writes.Figure.PROXY_CPU;
 import static dev.rafthttp.bench.writes.Figure.RESIDENT;
-import static dev.rafthttp.bench.writes.Figure.START_CPU;
 import static dev.rafthttp.bench.writes.Figure.START_SECONDS;
 import static dev.rafthttp.bench.writes.Figure.WAKE_UPS;
 import static dev.rafthttp.bench.writes.Figure.WRITES;
 
+import dev.rafthttp.bench.measure.Host;
+import dev.rafthttp.bench.measure.Table;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -21,12 +21,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures several stores in turn. Each round restarts every store, and measures its start. Then all keep running, and
+ * Measures several stores in turn. Every store is first started a few times, to measure its start. Then all keep running, and
  * take turns under load, because the speed of a shared machine varies too much between separate runs.
  *
  * @param writers the client counts to measure
  * @param size the value size in bytes
- * @param firstSeconds the duration of the cold measurement right after the first election, or 0 to skip it
+ * @param firstSeconds the duration of the cold measurement right after the first election, or 0 to start each store only once
  * @param warmUpSeconds the duration of the JIT warm-up at the highest client count
  * @param seconds the duration of each warm measurement
  * @param launcher the sidecar launcher, or null if no store uses sidecars
@@ -40,8 +40,10 @@ public record WriteRuns(
         int rounds,
         @Nullable Path launcher) {
 
-    /** The number of warm measurements for each start. */
-    public static final int TURNS_PER_ROUND = 3;
+    /** A start takes several times as long as a warm round. */
+    private static final int MAX_STARTS = 3;
+
+    private record Start(Sample election, Sample firstWrites) {}
 
     public WriteRuns {
         writers = writers.stream().distinct().sorted(Comparator.reverseOrder()).toList();
@@ -52,17 +54,16 @@ public record WriteRuns(
      *
      * @param progress receives one line per measurement
      */
-    public WriteTable measure(List<StoreKind> kinds, LogLocation log, PrintWriter progress)
+    public Table measure(List<StoreKind> kinds, LogLocation log, Host host, PrintWriter progress)
             throws IOException, InterruptedException {
-        WriteTable table = new WriteTable(log.title(), kinds, progress);
+        WriteTable table = new WriteTable(host, progress);
         Map<StoreKind, Store> running = new EnumMap<>(StoreKind.class);
         try {
-            for (int round = 0; round < rounds; round++) {
+            if (firstSeconds > 0) {
+                measureStarts(kinds, log, running, table);
+            } else {
                 for (StoreKind kind : kinds) {
-                    Optional.ofNullable(running.remove(kind)).ifPresent(Store::close);
-                    Store store = kind.open(log, size, launcher);
-                    running.put(kind, store);
-                    measureStart(kind, store, table);
+                    restart(kind, log, running);
                 }
             }
             for (Map.Entry<StoreKind, Store> each : running.entrySet()) {
@@ -70,41 +71,52 @@ public record WriteRuns(
                     each.getValue().measure(writers.get(0), warmUpSeconds);
                 }
             }
-            for (int turn = 0; turn < rounds * TURNS_PER_ROUND; turn++) {
+            for (int round = 0; round < rounds; round++) {
                 for (int number : writers) {
                     for (Map.Entry<StoreKind, Store> each : running.entrySet()) {
-                        table.add(
-                                each.getKey(),
-                                phase(number),
-                                each.getValue().measure(number, seconds),
-                                figures(number));
+                        Sample sample = table.measure(
+                                each.getKey(), () -> each.getValue().measure(number, seconds));
+                        table.add(each.getKey(), phase(number), sample, figures(number));
                     }
                 }
             }
         } finally {
             running.values().forEach(Store::close);
         }
-        return table;
+        return table.finish();
     }
 
-    private void measureStart(StoreKind kind, Store store, WriteTable table) throws IOException, InterruptedException {
-        table.add(kind, "Start", store.startup(), START_SECONDS, START_CPU);
-        if (firstSeconds > 0) {
-            String phase = phase(writers.get(0)) + ", first " + firstSeconds + " s";
-            table.add(kind, phase, store.measure(writers.get(0), firstSeconds), WRITES, P99);
+    private void measureStarts(List<StoreKind> kinds, LogLocation log, Map<StoreKind, Store> running, WriteTable table)
+            throws IOException, InterruptedException {
+        for (int round = 0; round < Math.min(rounds, MAX_STARTS); round++) {
+            for (StoreKind kind : kinds) {
+                Start start = table.measure(kind, () -> {
+                    Store store = restart(kind, log, running);
+                    return new Start(store.startup(), store.measure(writers.get(0), firstSeconds));
+                });
+                table.add(kind, "Start", start.election(), START_SECONDS);
+                table.add(kind, phase(writers.get(0)) + ", cold", start.firstWrites(), WRITES);
+            }
         }
+    }
+
+    private Store restart(StoreKind kind, LogLocation log, Map<StoreKind, Store> running) throws IOException {
+        Optional.ofNullable(running.remove(kind)).ifPresent(Store::close);
+        Store store = kind.open(log, size, launcher);
+        running.put(kind, store);
+        return store;
     }
 
     private Figure[] figures(int number) {
         if (number == writers.get(0)) {
-            return new Figure[] {WRITES, P50, P99, CPU, PROXY_CPU, RESIDENT};
+            return new Figure[] {WRITES, P99, CPU, PROXY_CPU, RESIDENT};
         }
         // One wake-up can serve several concurrent writes.
         return number == 1 ? new Figure[] {WRITES, P99, WAKE_UPS} : new Figure[] {WRITES, P99};
     }
 
     /** Returns the {@link WriteTable} row label for the given number of clients, such as "64 writers". */
-    public static String phase(int writers) {
+    static String phase(int writers) {
         return writers + (writers == 1 ? " writer" : " writers");
     }
 }

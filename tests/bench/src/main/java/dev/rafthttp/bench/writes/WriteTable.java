@@ -1,58 +1,61 @@
 package dev.rafthttp.bench.writes;
 
+import static dev.rafthttp.bench.writes.StoreKind.GO_ETCD;
+import static dev.rafthttp.bench.writes.StoreKind.GO_HAPROXY;
+import static dev.rafthttp.bench.writes.StoreKind.GO_SIDECAR;
+import static dev.rafthttp.bench.writes.StoreKind.GO_SIDECAR_TLS;
+import static dev.rafthttp.bench.writes.StoreKind.GO_SIDECAR_UNMERGED;
+import static dev.rafthttp.bench.writes.StoreKind.HASHICORP_SIDECAR;
+import static dev.rafthttp.bench.writes.StoreKind.HASHICORP_TCP;
+import static dev.rafthttp.bench.writes.StoreKind.MICRORAFT;
+import static dev.rafthttp.bench.writes.StoreKind.MICRORAFT_GRPC;
+
+import dev.rafthttp.bench.measure.Host;
 import dev.rafthttp.bench.measure.Lines;
-import dev.rafthttp.bench.measure.Median;
+import dev.rafthttp.bench.measure.Table;
+import java.io.IOException;
 import java.io.PrintWriter;
-import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
-/** Collects the samples of all rounds, and formats their medians as a Markdown table with a column per store. */
+/** Collects the samples of all rounds in a {@link Table} with a column per store. */
 public final class WriteTable {
-    private static final List<Ratio> RATIOS = List.of(
-            new Ratio(StoreKind.GO_SIDECAR, StoreKind.GO_HAPROXY),
-            new Ratio(StoreKind.GO_SIDECAR, StoreKind.GO_ETCD),
-            new Ratio(StoreKind.GO_SIDECAR, StoreKind.GO_ETCD_MERGED),
-            new Ratio(StoreKind.GO_SIDECAR, StoreKind.GO_SIDECAR_UNMERGED),
-            new Ratio(StoreKind.HASHICORP_SIDECAR, StoreKind.HASHICORP_TCP),
-            new Ratio(StoreKind.MICRORAFT, StoreKind.MICRORAFT_GRPC));
+    /** The pairs of stores that are worth comparing. */
+    public static final List<Table.Ratio> RATIOS = List.of(
+            ratio(GO_SIDECAR, GO_HAPROXY),
+            ratio(GO_SIDECAR, GO_ETCD),
+            ratio(GO_SIDECAR, GO_SIDECAR_UNMERGED),
+            ratio(GO_SIDECAR_TLS, GO_SIDECAR),
+            ratio(HASHICORP_SIDECAR, HASHICORP_TCP),
+            ratio(MICRORAFT, MICRORAFT_GRPC));
 
-    private final String title;
-    private final List<StoreKind> kinds;
-    private final List<Ratio> ratios;
+    private final Host host;
     private final PrintWriter progress;
-
-    /** Per-round values by row and store. */
-    private final Map<Row, Map<StoreKind, List<Double>>> rows = new LinkedHashMap<>();
-
+    private final Table table = new Table();
     private final Map<StoreKind, Long> failedWrites = new EnumMap<>(StoreKind.class);
 
-    private record Row(String phase, Figure figure) {}
-
-    private record Ratio(StoreKind ours, StoreKind baseline) {}
-
-    WriteTable(String title, List<StoreKind> kinds, PrintWriter progress) {
-        this.title = title;
-        this.kinds = List.copyOf(kinds);
+    WriteTable(Host host, PrintWriter progress) {
+        this.host = host;
         this.progress = progress;
-        ratios = RATIOS.stream()
-                .filter(ratio -> kinds.contains(ratio.ours()) && kinds.contains(ratio.baseline()))
-                .toList();
     }
 
-    /** Records the given figures of a sample as the results of one round. */
+    private static Table.Ratio ratio(StoreKind dividend, StoreKind divisor) {
+        return new Table.Ratio(dividend.title(), divisor.title());
+    }
+
+    /** Runs a measurement, and repeats it if the {@link Host} disturbed it. */
+    <T> T measure(StoreKind kind, Host.Measurement<T> measurement) throws IOException, InterruptedException {
+        return host.measure(table, kind.title(), measurement);
+    }
+
+    /** Records those of the figures that apply to the store as the results of one round. */
     void add(StoreKind kind, String phase, Sample sample, Figure... figures) {
-        StringBuilder line = new StringBuilder(title + "; " + kind.title() + "; " + phase);
+        StringBuilder line = new StringBuilder(kind.title() + "; " + phase);
         for (Figure figure : figures) {
-            Map<StoreKind, List<Double>> row =
-                    rows.computeIfAbsent(new Row(phase, figure), first -> new EnumMap<>(StoreKind.class));
             Double value = sample.figures().get(figure);
             if (value != null) {
-                row.computeIfAbsent(kind, first -> new ArrayList<>()).add(value);
+                table.add(phase + ": " + figure.title(), kind.title(), value);
                 line.append("; ").append(figure.title()).append(": ").append(Lines.number(value));
             }
         }
@@ -61,65 +64,10 @@ public final class WriteTable {
         progress.flush();
     }
 
-    /**
-     * Returns the median over all rounds.
-     *
-     * @throws IllegalArgumentException if the figure was not measured
-     */
-    public double median(StoreKind kind, String phase, Figure figure) {
-        return Median.of(values(new Row(phase, figure), kind));
-    }
-
-    /**
-     * Returns the table as Markdown. Ratios are computed within each round, so that changes in machine speed between
-     * rounds do not affect them.
-     */
-    public String markdown() {
-        StringBuilder table = new StringBuilder(line(
-                title,
-                kinds.stream().map(StoreKind::title),
-                ratios.stream().map(ratio -> "÷ " + ratio.baseline().title())));
-        table.append("|---|")
-                .append("---:|".repeat(kinds.size() + ratios.size()))
-                .append('\n');
-        rows.forEach((row, byStore) -> {
-            if (!byStore.isEmpty()) {
-                table.append(line(
-                        row.phase() + ": " + row.figure().title(),
-                        kinds.stream().map(kind -> cell(row, kind)),
-                        ratios.stream().map(ratio -> cell(row, ratio))));
-            }
-        });
-        return table.append(line(
-                        "Failed writes in all rounds",
-                        kinds.stream().map(kind -> String.valueOf(failedWrites.get(kind))),
-                        ratios.stream().map(ratio -> "")))
-                .toString();
-    }
-
-    private static String line(String heading, Stream<String> values, Stream<String> ratios) {
-        return "| " + heading + " | "
-                + String.join(" | ", Stream.concat(values, ratios).toList()) + " |\n";
-    }
-
-    private String cell(Row row, StoreKind kind) {
-        List<Double> values = values(row, kind);
-        return values.isEmpty() ? "" : Lines.number(Median.of(values));
-    }
-
-    private String cell(Row row, Ratio ratio) {
-        List<Double> ours = values(row, ratio.ours());
-        List<Double> theirs = values(row, ratio.baseline());
-        // Skip rounds whose baseline is zero. CPU time has a resolution of 10 ms, so HAProxy's startup time can be
-        // reported as zero.
-        List<Double> quotients = IntStream.range(0, Math.min(ours.size(), theirs.size()))
-                .filter(round -> theirs.get(round) > 0)
-                .mapToObj(round -> ours.get(round) / theirs.get(round))
-                .toList();
-        return quotients.isEmpty() ? "" : Lines.number(Median.of(quotients)) + " ×";
-    }
-
-    private List<Double> values(Row row, StoreKind kind) {
-        return rows.getOrDefault(row, Map.of()).getOrDefault(kind, List.of());
+    /** Adds the last row, and returns the table. */
+    Table finish() {
+        failedWrites.forEach(
+                (kind, count) -> table.add("Failed writes in all rounds", kind.title(), count.doubleValue()));
+        return table;
     }
 }

@@ -11,17 +11,17 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Verifies that every transport delivers messages unchanged, so that the benchmarks compare equal work. */
 @Tag("bench")
 class LinkIT {
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Sidecars need a nested Maven build.
-    void shouldDeliverMessagesUnchangedAndInOrder(Carrier carrier) {
+    @CsvSource({"RAFTHTTP, false", "RAFTHTTP, true", "GRPC, false", "GRPC, true", "TCP, false"})
+    void shouldDeliverMessagesUnchangedAndInOrder(Carrier carrier, boolean hasTls) {
         Queue<Message> received = new ConcurrentLinkedQueue<>();
         List<Message> sent = new ArrayList<>();
-        try (Link link = carrier.open(received::add)) {
+        try (Link link = carrier.open(received::add, hasTls)) {
             for (int size : new int[] {8, 128, 100_000}) {
                 MsgApps messages = new MsgApps(Link.RECEIVER, 3, size);
                 for (int i = 0; i < 20; i++) {

@@ -7,6 +7,7 @@ import dev.rafthttp.bench.measure.Usage.Reading;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -89,9 +90,7 @@ class UsageTest {
         String line = "sidecar paced p50=1.0us p99=2.0us  " + Lines.usage(ours.plus(sidecars), 2_000) + "  sidecars "
                 + Lines.usage(sidecars, 2_000);
 
-        assertThat(Metric.CPU.in(line)).hasValue(300);
-        assertThat(Metric.SWITCHES.in(line)).hasValue(4.5);
-        assertThat(Metric.SIDECARS_CPU.in(line)).hasValue(225);
-        assertThat(Metric.SIDECARS_SWITCHES.in(line)).hasValue(1.5);
+        assertThat(Metric.CPU.in(List.of(line))).isEqualTo(300);
+        assertThat(Metric.SWITCHES.in(List.of(line))).isEqualTo(4.5);
     }
 }

@@ -1,63 +1,73 @@
 package dev.rafthttp.bench.report;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.bench.report.Chart.Bar;
-import dev.rafthttp.bench.report.Chart.Better;
-import dev.rafthttp.bench.report.Chart.Kind;
+import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class PageTest {
-    private static final List<Bar> BARS = List.of(
-            new Bar("library", Kind.OURS, 105),
-            new Bar("sidecar", Kind.OURS, 400),
-            new Bar("etcd", Kind.ALTERNATIVE, 200),
-            new Bar("tcp", Kind.BASELINE, 100));
+    private static final Path RECORD = Checkout.resolve(Results.FILE);
 
     @TempDir
-    private Path docs;
+    private Path directory;
 
-    @Test
-    void shouldListOnlyResultsThatAreSignificantlyWorseThanUsableTransport() {
-        assertThat(new Chart("a", "µs", Better.LOWER, BARS).losses())
-                .containsExactly("| µs | sidecar: 400 | etcd: 200 | 2.00 × |");
-        assertThat(new Chart("a", "MB/s", Better.HIGHER, BARS).losses())
-                .containsExactly("| MB/s | library: 105 | etcd: 200 | 0.53 × |");
+    private Results read(Stream<String> lines) throws IOException {
+        return Results.read(Files.write(directory.resolve("record"), lines.toList()));
     }
 
     @Test
-    void shouldWritePageWithScaledBars() throws IOException {
-        new Page("{{run}}: {{a}}", "today", List.of(new Chart("a", "µs", Better.LOWER, BARS))).write(docs);
-
-        assertThat(docs.resolve("design/benchmarks.md"))
-                .content(StandardCharsets.UTF_8)
-                .isEqualTo("today: ![µs: library 105; sidecar 400; etcd 200; tcp 100](../images/bench-a.svg)");
-        assertThat(docs.resolve("images/bench-a.svg"))
-                .content(StandardCharsets.UTF_8)
-                .containsSubsequence("width=\"105\"", "width=\"400\"", "width=\"200\"", "width=\"100\"");
+    void shouldPublishRecordedResults() throws IOException {
+        assertThat(Page.render(Results.read(RECORD)))
+                .containsKeys("README.md", "docs/design/benchmarks.md", "docs/images/bench-snapshot.svg")
+                .allSatisfy((file, text) -> assertThat(Checkout.resolve(file))
+                        .content(UTF_8)
+                        .as("%s; run bin/rafthttp-bench report --render-only", file)
+                        .isEqualTo(text));
     }
 
     @Test
-    void shouldReplaceOnlyNamedSection() throws IOException {
-        new Page("a\n<!--x-->\nold\n<!--/x-->\nb", "today", List.of()).write(docs);
+    void shouldFailWhenContenderIsMissing() throws IOException {
+        Results results =
+                read(Files.readAllLines(RECORD).stream().filter(line -> !line.startsWith("mixed\tp99 µs\tetcd 3.4\t")));
 
-        Page.replaceSection(Page.fileIn(docs), "x", "new\n");
+        assertThatThrownBy(() -> Page.render(results)).hasMessage("missing result 'p99 µs' for 'etcd 3.4'");
+    }
 
-        assertThat(docs.resolve("design/benchmarks.md")).hasContent("a\n<!--x-->\n\nnew\n\n<!--/x-->\nb");
-        assertThatThrownBy(() -> Page.replaceSection(Page.fileIn(docs), "y", "new\n"))
-                .hasMessageContaining("<!--y-->");
+    @ParameterizedTest
+    @CsvSource({"5, false", "12, true"})
+    void shouldWarnWhenMeasurementWasDisturbed(int steal, boolean isDisturbed) throws IOException {
+        Stream<String> figures = Files.readAllLines(RECORD).stream().filter(line -> !line.contains("steal time"));
+
+        Map<String, String> files =
+                Page.render(read(Stream.concat(figures, Stream.of("mixed\tsteal time, %\tetcd\t0\t" + steal))));
+
+        assertThat(files)
+                .hasEntrySatisfying(
+                        "README.md",
+                        text -> assertThat(text.contains("withheld CPU time")).isEqualTo(isDisturbed))
+                .hasEntrySatisfying(
+                        "docs/design/benchmarks.md",
+                        text -> assertThat(text.contains("of these 2 measurements"))
+                                .isEqualTo(isDisturbed));
     }
 
     @Test
-    void shouldWriteNothingWhenChartIsMissing() {
-        assertThatThrownBy(() -> new Page("{{b}}", "today", List.of()).write(docs))
-                .hasMessageContaining("{{b}}");
-        assertThat(docs).isEmptyDirectory();
+    void shouldReadRecordThatItWrote() throws IOException {
+        Results results = Results.read(RECORD);
+        Path copy = directory.resolve("copy");
+
+        results.write(copy);
+
+        assertThat(Page.render(Results.read(copy))).isEqualTo(Page.render(results));
     }
 }

@@ -1,0 +1,22 @@
+package dev.rafthttp.bench.writes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.bench.TlsPorts;
+import dev.rafthttp.testkit.Checkout;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@Tag("bench")
+class StoreKindIT {
+    @ParameterizedTest
+    @CsvSource({"GO_SIDECAR_TLS, 3", "GO_SIDECAR, 0", "MICRORAFT, 3", "MICRORAFT_GRPC, 3"})
+    void shouldUseMutualTlsAsDocumented(StoreKind kind, int tlsPorts) throws Exception {
+        try (Store store =
+                kind.open(LogLocation.DISK, 128, Checkout.resolve("apps/dist/target/rafthttp/bin/rafthttp"))) {
+            assertThat(store.measure(1, 1).figures().get(Figure.WRITES)).isPositive();
+            assertThat(TlsPorts.count()).isEqualTo(tlsPorts);
+        }
+    }
+}
