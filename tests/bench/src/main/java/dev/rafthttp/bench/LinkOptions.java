@@ -46,9 +46,6 @@ final class LinkOptions {
 
     void check(CommandLine command) {
         Arguments.atLeast(command, "--groups", groups, 0);
-        if (hasTls && carrier == Carrier.TCP) {
-            throw new ParameterException(command, "--tls cannot be used with --transport " + carrier);
-        }
         if (carrier != Carrier.RAFTHTTP
                 && (compression != Algorithm.OFF || checksums != Checksums.AUTO || hasCallbackExecutor || groups > 0)) {
             throw new ParameterException(

@@ -10,8 +10,6 @@ public enum Carrier {
     RAFTHTTP,
     /** grpc-java with one bidirectional stream per lane on a single HTTP/2 connection. */
     GRPC,
-    /** One plain socket per lane with rafthttp's codec. Approximates the upper bound for any TCP transport. */
-    TCP,
     /** Two {@code bin/rafthttp sidecar} processes, whose resource use is reported separately. */
     SIDECAR;
 
@@ -19,13 +17,12 @@ public enum Carrier {
      * Opens both ends of a link.
      *
      * @param received receives each message on the reader thread
-     * @param hasTls whether to use mutual TLS, which {@link #TCP} does not support
+     * @param hasTls whether to use mutual TLS
      */
     public Link open(Consumer<Message> received, boolean hasTls) {
         return switch (this) {
             case RAFTHTTP -> RafthttpLink.pair(received, hasTls, 0, builder -> {});
             case GRPC -> new GrpcLink(received, hasTls);
-            case TCP -> new TcpLink(received);
             case SIDECAR -> new SidecarLink(received, hasTls);
         };
     }

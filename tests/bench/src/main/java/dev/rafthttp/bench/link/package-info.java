@@ -1,4 +1,4 @@
-/** The transports under test: rafthttp, gRPC, plain TCP, and a pair of sidecars. */
+/** The transports under test: rafthttp, gRPC, and a pair of sidecars. */
 @NullMarked
 package dev.rafthttp.bench.link;
 

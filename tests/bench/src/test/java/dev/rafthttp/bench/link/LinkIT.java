@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("bench")
 class LinkIT {
     @ParameterizedTest
-    @CsvSource({"RAFTHTTP, false", "RAFTHTTP, true", "GRPC, false", "GRPC, true", "TCP, false"})
+    @CsvSource({"RAFTHTTP, false", "RAFTHTTP, true", "GRPC, false", "GRPC, true"})
     void shouldDeliverMessagesUnchangedAndInOrder(Carrier carrier, boolean hasTls) {
         Queue<Message> received = new ConcurrentLinkedQueue<>();
         List<Message> sent = new ArrayList<>();
