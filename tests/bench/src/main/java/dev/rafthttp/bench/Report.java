@@ -7,14 +7,9 @@ import static dev.rafthttp.bench.compare.Scenario.REPLAY_100MBIT;
 import static dev.rafthttp.bench.compare.Scenario.SNAPSHOT;
 import static dev.rafthttp.bench.compare.Scenario.THROUGHPUT_128;
 import static dev.rafthttp.bench.compare.Scenario.THROUGHPUT_1M;
-import static dev.rafthttp.bench.writes.StoreKind.GO_ETCD;
-import static dev.rafthttp.bench.writes.StoreKind.GO_ETCD_MERGED;
-import static dev.rafthttp.bench.writes.StoreKind.GO_SIDECAR;
-import static dev.rafthttp.bench.writes.StoreKind.GO_SIDECAR_TLS;
-import static dev.rafthttp.bench.writes.StoreKind.HASHICORP_SIDECAR;
-import static dev.rafthttp.bench.writes.StoreKind.HASHICORP_TCP;
-import static dev.rafthttp.bench.writes.StoreKind.MICRORAFT;
-import static dev.rafthttp.bench.writes.StoreKind.MICRORAFT_GRPC;
+import static dev.rafthttp.bench.report.Results.GO_STORES;
+import static dev.rafthttp.bench.report.Results.HASHICORP_STORES;
+import static dev.rafthttp.bench.report.Results.MICRORAFT_STORES;
 
 import dev.rafthttp.bench.compare.Runner;
 import dev.rafthttp.bench.compare.Scenario;
@@ -47,14 +42,11 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "report",
         description =
-                "Run all benchmarks (about 25 minutes), and update the benchmark page, the README and the comparison.",
+                "Run all benchmarks (about 30 minutes), and update the benchmark page, the README and the comparison.",
         mixinStandardHelpOptions = true)
 final class Report implements Callable<Integer> {
     private static final List<Scenario> SCENARIOS =
             List.of(THROUGHPUT_128, THROUGHPUT_1M, PACED, MIXED, REPLAY_100MBIT, SNAPSHOT, FIRST_SNAPSHOT);
-    private static final List<StoreKind> GO_STORES = List.of(GO_ETCD, GO_ETCD_MERGED, GO_SIDECAR, GO_SIDECAR_TLS);
-    private static final List<StoreKind> HASHICORP_STORES = List.of(HASHICORP_TCP, HASHICORP_SIDECAR);
-    private static final List<StoreKind> MICRORAFT_STORES = List.of(MICRORAFT, MICRORAFT_GRPC);
 
     @Spec
     private CommandSpec spec;

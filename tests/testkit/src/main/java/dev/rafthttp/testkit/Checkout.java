@@ -32,7 +32,7 @@ public final class Checkout {
     public static String commit() {
         String commit =
                 Command.of("git", "describe", "--always").in(ROOT).check().strip();
-        String changes = Command.of("git", "diff", "--name-only", "HEAD", "--", ":!docs")
+        String changes = Command.of("git", "diff", "--name-only", "HEAD", "--", ":!docs", ":!README.md")
                 .in(ROOT)
                 .check();
         return changes.isBlank() ? commit : commit + "-dirty";

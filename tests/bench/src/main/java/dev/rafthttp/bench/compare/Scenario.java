@@ -122,6 +122,9 @@ public enum Scenario {
         if (contender.goPeer().isPresent()) {
             return 1;
         }
+        if (contender == SIDECARS) {
+            return 40; // Three JVMs compile at once.
+        }
         return contender.hasTls() ? 15 : 8;
     }
 

@@ -19,7 +19,7 @@ public final class Host {
     private static final int MAX_ATTEMPTS = 3;
 
     /** The time for all repeats together, so that a host that is always busy does not triple a report's duration. */
-    private static final Duration REPEAT_BUDGET = Duration.ofMinutes(2);
+    private static final Duration REPEAT_BUDGET = Duration.ofMinutes(15);
 
     private static final Path STAT = Path.of("/proc/stat");
 

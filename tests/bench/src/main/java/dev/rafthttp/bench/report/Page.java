@@ -25,6 +25,7 @@ import dev.rafthttp.bench.compare.Contender;
 import dev.rafthttp.bench.compare.Scenario;
 import dev.rafthttp.bench.measure.Metric;
 import dev.rafthttp.bench.measure.Table;
+import dev.rafthttp.bench.writes.StoreKind;
 import dev.rafthttp.bench.writes.WanRuns;
 import dev.rafthttp.bench.writes.WriteTable;
 import dev.rafthttp.testkit.Checkout;
@@ -82,7 +83,7 @@ public final class Page {
         addChart("p99", "p99 latency at 2,000 messages/s, µs", PACED, P99);
         addChart("heartbeat", "p99 latency of heartbeats under load, µs", MIXED, P99);
         addChart("paced-cpu", "CPU per message at 2,000 messages/s, µs", PACED, CPU);
-        addChart("memory", "Peak resident memory at 2,000 messages/s, MiB", PACED, RESIDENT);
+        addChart("memory", "Peak resident memory, MiB", PACED, RESIDENT);
         addChart("wire", "IP bytes per message at 100 Mbit/s", REPLAY_100MBIT, WIRE);
         addChart("slow-link", "Messages per second at 100 Mbit/s", REPLAY_100MBIT, MESSAGES);
     }
@@ -103,18 +104,24 @@ public final class Page {
     }
 
     private void addTables() {
-        addTable(Results.MICRORAFT_STORE, results.fact("disk"));
-        addTable(Results.GO_STORE, results.fact("disk"));
-        addTable(Results.HASHICORP_STORE, "Log in memory");
-        addTable(Results.WAN, WanRuns.LINK.toString());
+        addTable(Results.MICRORAFT_STORE, Results.MICRORAFT_STORES, results.fact("disk"));
+        addTable(Results.GO_STORE, Results.GO_STORES, results.fact("disk"));
+        addTable(Results.HASHICORP_STORE, Results.HASHICORP_STORES, "Log in memory");
+        addTable(Results.WAN, List.of(StoreKind.GO_ETCD, StoreKind.GO_SIDECAR), WanRuns.LINK.toString());
+        // The bars of "kinds" carry different messages, so none loses to another.
         sections.put(
                 "losses",
-                charts.stream().flatMap(chart -> chart.losses().stream()).collect(Collectors.joining("\n")));
+                charts.stream()
+                        .filter(chart -> !chart.id().equals("kinds"))
+                        .flatMap(chart -> chart.losses().stream())
+                        .collect(Collectors.joining("\n")));
     }
 
-    private void addTable(String name, String title) {
-        sections.put(
-                name, results.table(name).markdown(title, WriteTable.RATIOS).strip());
+    private void addTable(String name, List<StoreKind> stores, String title) {
+        Table table = results.table(name);
+        // Fail instead of printing a table without one of its columns.
+        stores.forEach(store -> table.get(Summary.WRITES, store.title()));
+        sections.put(name, table.markdown(title, WriteTable.RATIOS).strip());
     }
 
     private String fill(String template) {

@@ -1,6 +1,16 @@
 package dev.rafthttp.bench.report;
 
+import static dev.rafthttp.bench.writes.StoreKind.GO_ETCD;
+import static dev.rafthttp.bench.writes.StoreKind.GO_ETCD_MERGED;
+import static dev.rafthttp.bench.writes.StoreKind.GO_SIDECAR;
+import static dev.rafthttp.bench.writes.StoreKind.GO_SIDECAR_TLS;
+import static dev.rafthttp.bench.writes.StoreKind.HASHICORP_SIDECAR;
+import static dev.rafthttp.bench.writes.StoreKind.HASHICORP_TCP;
+import static dev.rafthttp.bench.writes.StoreKind.MICRORAFT;
+import static dev.rafthttp.bench.writes.StoreKind.MICRORAFT_GRPC;
+
 import dev.rafthttp.bench.measure.Table;
+import dev.rafthttp.bench.writes.StoreKind;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.MathContext;
@@ -27,6 +37,11 @@ public final class Results {
     public static final String HASHICORP_STORE = "hashicorp-store";
     public static final String MICRORAFT_STORE = "microraft-store";
     public static final String WAN = "wan";
+
+    // The columns of the stores' tables.
+    public static final List<StoreKind> GO_STORES = List.of(GO_ETCD, GO_ETCD_MERGED, GO_SIDECAR, GO_SIDECAR_TLS);
+    public static final List<StoreKind> HASHICORP_STORES = List.of(HASHICORP_TCP, HASHICORP_SIDECAR);
+    public static final List<StoreKind> MICRORAFT_STORES = List.of(MICRORAFT, MICRORAFT_GRPC);
 
     private static final MathContext PRECISION = new MathContext(5);
 

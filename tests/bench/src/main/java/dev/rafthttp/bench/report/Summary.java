@@ -43,7 +43,7 @@ record Summary(Results results) {
     private static final String OPENING = "<!--benchmarks-->\n";
     private static final String CLOSING = "<!--/benchmarks-->";
 
-    private static final String WRITES = "64 writers: writes/s";
+    static final String WRITES = "64 writers: writes/s";
     private static final String COLD_WRITES = "64 writers, cold: writes/s";
     private static final String ONE_WRITER = "1 writer: writes/s";
 
@@ -82,7 +82,7 @@ record Summary(Results results) {
                 + library("p99 latency at 2,000 messages/s, µs", PACED, P99, ETCD)
                 + library("p99 latency of heartbeats on a saturated link, µs", MIXED, P99, ETCD)
                 + library("CPU per message at 2,000 messages/s, µs", PACED, CPU, ETCD)
-                + library("Resident memory at 2,000 messages/s, MiB", PACED, RESIDENT, ETCD)
+                + library("Peak resident memory, MiB", PACED, RESIDENT, ETCD)
                 + "| **A Go store behind sidecars, with its log on disk and no TLS** | | | |\n"
                 + goStore("Writes/s, 64 writers", WRITES, GO_ETCD)
                 + goStore("The same, in the first 5 s (JVM warm-up)", COLD_WRITES, GO_ETCD)

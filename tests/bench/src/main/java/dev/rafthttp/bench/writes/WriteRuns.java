@@ -21,13 +21,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures several stores in turn. Every store is first started a few times, to measure its start. Then all keep running, and
- * take turns under load, because the speed of a shared machine varies too much between separate runs.
+ * Measures several stores in turn. Every store is first started once per round, to measure its start. Then all keep
+ * running, and take turns under load, because the speed of a shared machine varies too much between separate runs.
  *
  * @param writers the client counts to measure
  * @param size the value size in bytes
  * @param firstSeconds the duration of the cold measurement right after the first election, or 0 to start each store only once
- * @param warmUpSeconds the duration of the JIT warm-up at the highest client count
+ * @param warmUpSeconds the duration of the JIT warm-up at the highest client count. Other stores get a second
  * @param seconds the duration of each warm measurement
  * @param launcher the sidecar launcher, or null if no store uses sidecars
  */
@@ -39,9 +39,6 @@ public record WriteRuns(
         int seconds,
         int rounds,
         @Nullable Path launcher) {
-
-    /** A start takes several times as long as a warm round. */
-    private static final int MAX_STARTS = 3;
 
     private record Start(Sample election, Sample firstWrites) {}
 
@@ -67,8 +64,8 @@ public record WriteRuns(
                 }
             }
             for (Map.Entry<StoreKind, Store> each : running.entrySet()) {
-                if (each.getKey().hasJvm() && warmUpSeconds > 0) {
-                    each.getValue().measure(writers.get(0), warmUpSeconds);
+                if (warmUpSeconds > 0) {
+                    each.getValue().measure(writers.get(0), each.getKey().hasJvm() ? warmUpSeconds : 1);
                 }
             }
             for (int round = 0; round < rounds; round++) {
@@ -88,7 +85,7 @@ public record WriteRuns(
 
     private void measureStarts(List<StoreKind> kinds, LogLocation log, Map<StoreKind, Store> running, WriteTable table)
             throws IOException, InterruptedException {
-        for (int round = 0; round < Math.min(rounds, MAX_STARTS); round++) {
+        for (int round = 0; round < rounds; round++) {
             for (StoreKind kind : kinds) {
                 Start start = table.measure(kind, () -> {
                     Store store = restart(kind, log, running);

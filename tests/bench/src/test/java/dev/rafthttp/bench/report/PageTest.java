@@ -43,6 +43,14 @@ class PageTest {
         assertThatThrownBy(() -> Page.render(results)).hasMessage("missing result 'p99 µs' for 'etcd 3.4'");
     }
 
+    @Test
+    void shouldFailWhenStoreIsMissing() throws IOException {
+        Results results =
+                read(Files.readAllLines(RECORD).stream().filter(line -> !line.contains("\tsidecars with TLS\t")));
+
+        assertThatThrownBy(() -> Page.render(results)).hasMessageEndingWith("for 'sidecars with TLS'");
+    }
+
     @ParameterizedTest
     @CsvSource({"5, false", "12, true"})
     void shouldWarnWhenMeasurementWasDisturbed(int steal, boolean isDisturbed) throws IOException {
