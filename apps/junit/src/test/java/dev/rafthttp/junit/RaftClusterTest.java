@@ -78,7 +78,21 @@ class RaftClusterTest {
     void shouldFailRunWhenNoNodeIsRunning() {
         cluster.setTimeout(Duration.ofMillis(1));
 
-        assertThatThrownBy(() -> cluster.runNemesis("split-vote"))
+        assertThatThrownBy(cluster::runNemesis)
+                .hasMessageStartingWith("inconclusive")
+                .satisfies(RaftClusterTest::deleteEvidence);
+    }
+
+    @Test
+    void shouldAcceptRestartStepOnlyWhenRestartsAreEnabled() {
+        cluster.setTimeout(Duration.ofMillis(1));
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> cluster.runNemesis("restarted-follower"))
+                .withMessageContaining("functions to kill and start a node");
+
+        cluster.enableRestarts(member -> {}, member -> {});
+
+        assertThatThrownBy(() -> cluster.runNemesis("restarted-follower"))
                 .hasMessageStartingWith("inconclusive")
                 .satisfies(RaftClusterTest::deleteEvidence);
     }

@@ -50,6 +50,7 @@ import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.testkit.ManualExecutor;
 import dev.rafthttp.testkit.SocketServer;
+import dev.rafthttp.tls.PeerTls;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -469,18 +470,22 @@ class SidecarClientTest {
         assertThat(client.isConnected()).isFalse();
     }
 
-    @Test
-    void shouldConnectWithSslContextAndToken(@TempDir Path directory) throws Exception {
-        SSLContext tls = TlsMaterial.load(new TestCa("ca").mutual(directory, "sidecar", "127.0.0.1"))
-                .newContext();
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldConnectWithTlsAndToken(boolean hasOwnContext, @TempDir Path directory) throws Exception {
+        PeerTls files = new TestCa("ca").mutual(directory, "sidecar", "127.0.0.1");
+        SSLContext tls = TlsMaterial.load(files).newContext();
         try (SocketServer secure = new SocketServer(
                 tls.getServerSocketFactory().createServerSocket(0, 1, InetAddress.getByName("127.0.0.1")))) {
             secure.start(sockets::add);
-            client = SidecarClient.builder(
-                            URI.create("https://127.0.0.1:" + secure.url().getPort()), LOCAL, new ClusterId(1))
-                    .sslContext(tls)
-                    .token(() -> "secret")
-                    .build(raft);
+            SidecarClient.Builder builder = SidecarClient.builder(
+                    URI.create("https://127.0.0.1:" + secure.url().getPort()), LOCAL, new ClusterId(1));
+            if (hasOwnContext) {
+                builder.sslContext(tls);
+            } else {
+                builder.trustedCaFile(files.trustedCaFile().orElseThrow());
+            }
+            client = builder.token(() -> "secret").build(raft);
 
             assertThat(connect().request).contains("Bearer secret");
         }
@@ -548,7 +553,11 @@ class SidecarClientTest {
 
         new Wire().write(goodbye(Goodbye.Reason.REASON_WRONG_MEMBER));
 
-        assertThatThrownBy(client.stopped()::join).hasCauseInstanceOf(WrongSidecarException.class);
+        assertThatThrownBy(client.stopped()::join)
+                .cause()
+                .isInstanceOfSatisfying(
+                        WrongSidecarException.class,
+                        cause -> assertThat(cause.isPermanent()).isTrue());
         assertThatThrownBy(pending::join).hasCauseInstanceOf(IllegalStateException.class);
         assertThat(client.awaitConnected(TIMEOUT)).isFalse();
     }

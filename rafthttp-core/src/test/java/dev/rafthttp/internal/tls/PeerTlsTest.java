@@ -246,7 +246,9 @@ class PeerTlsTest {
                 tls.toBuilder().allowUnauthenticatedClients().build(),
                 tls.toBuilder().allowedPeers(AllowedPeers.ofCommonNames("g")).build())) {
             assertThat(each.toBuilder().build()).usingRecursiveComparison().isEqualTo(each);
-            assertThat(each).isNotEqualTo(tls);
+            assertThat(each)
+                    .isNotEqualTo(tls)
+                    .hasSameHashCodeAs(each.toBuilder().build());
         }
     }
 

@@ -29,6 +29,7 @@ import dev.rafthttp.sidecar.Sidecar;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.sidecarclient.WrongSidecarException;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.FreeUrls;
 import io.microraft.MembershipChangeMode;
@@ -162,11 +163,28 @@ class MicroRaftSidecarIT extends SidecarFixture {
                 change(id, ADD_OR_PROMOTE_TO_FOLLOWER);
             }
         }
+        eventually().until(() -> members.stream().allMatch(MicroRaftGroups::isConnected));
         lead(1);
         eventually().until(() -> {
             members.get(0).transferLeadership().join();
             return !isLeader(get(nodes, 1));
         });
+    }
+
+    @Test
+    @ExpectedErrors("rejected member")
+    void shouldReportFailureWhenGroupsUseSidecarOfAnotherMember() {
+        MicroRaftGroups groups = MicroRaftGroups.builder(Sidecars.CLUSTER, endpoint(3), List.of())
+                .sidecar(startSidecar(1))
+                .onFailure(failures::add)
+                .build(OperationCodec.strings());
+        running.add(0, groups);
+
+        groups.start();
+
+        eventually()
+                .untilAsserted(() -> assertThat(failures).singleElement().isInstanceOf(WrongSidecarException.class));
+        assertThat(groups.isConnected()).isFalse();
     }
 
     @Test
