@@ -8,7 +8,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.microraft.fixture.NoOpStateMachine;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.testkit.ExpectedErrors;
 import io.microraft.RaftConfig;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
@@ -72,7 +71,6 @@ class StallWatchIT {
     }
 
     @Test
-    @ExpectedErrors("got a failure in InstallSnapshotRequestHandler")
     void shouldResumeSnapshotTransferWhenChunkArrivesWithoutLeader() throws IOException {
         SnapshotChunk first = MODELS.createSnapshotChunkBuilder()
                 .setTerm(7)

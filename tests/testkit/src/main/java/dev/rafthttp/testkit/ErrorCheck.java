@@ -100,12 +100,24 @@ public final class ErrorCheck implements BeforeAllCallback, AfterEachCallback, A
             if (format != null && (level.equals(Level.ERROR) || UNCAUGHT_IN_JETTY.contains(format))) {
                 FormattingTuple line = MessageFormatter.arrayFormat(format, arguments);
                 Throwable cause = thrown == null ? line.getThrowable() : thrown;
-                // MicroRaft also logs harmless races at this level, such as the retry of a finished transfer.
-                if (cause != null || !logger.getName().startsWith("io.microraft.")) {
+                if (!logger.getName().startsWith("io.microraft.") || !isHarmlessInMicroRaft(cause)) {
                     record(line.getMessage(), cause);
                 }
             }
             return FilterReply.NEUTRAL;
+        }
+
+        /**
+         * MicroRaft 0.7 logs harmless races as errors without a cause, such as the retry of a finished transfer. It also
+         * throws if a snapshot chunk arrives while no leader is known, which any election can cause. Our adapter
+         * resumes that transfer, as {@code StallWatchIT} shows.
+         */
+        private static boolean isHarmlessInMicroRaft(@Nullable Throwable cause) {
+            return cause == null
+                    || (cause instanceof NullPointerException
+                            && Stream.of(cause.getStackTrace())
+                                    .limit(1)
+                                    .anyMatch(frame -> frame.getMethodName().equals("requestMissingSnapshotChunks")));
         }
     }
 }
