@@ -4,20 +4,23 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.impl.RaftNodeImpl;
+import io.microraft.impl.state.LeaderState;
+import io.microraft.impl.task.TransferLeadershipTask;
+import io.microraft.impl.util.OrderedFuture;
+import io.microraft.model.log.BaseLogEntry;
 import io.microraft.model.message.RaftMessage;
-import io.microraft.report.RaftNodeReport;
 import io.microraft.transport.Transport;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Transfers a node's leadership to its most up-to-date reachable voter. Thread-safe.
+ * Transfers a node's leadership to its most up-to-date reachable voter. {@link #start} is thread-safe, and everything
+ * else runs on the node's thread.
  *
  * <p>If a write is in flight, MicroRaft 0.7 postpones a transfer by a whole heartbeat period, and rejects writes
  * meanwhile. If the leader timeout is two periods, the transfer then times out without an attempt. This class therefore
@@ -26,27 +29,30 @@ import org.slf4j.LoggerFactory;
 final class LeadershipTransfer {
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
 
-    /** The implementation class is required because the interface does not expose the executor or the models. */
+    /**
+     * About the time that a commit takes. {@link RaftNode#waitFor} cannot replace the polling, because it keeps a
+     * completed query until its timeout, and then fails an assertion.
+     */
+    private static final long POLL_MILLIS = 5;
+
+    /** The implementation class is required to start a transfer and inspect the log in one task. */
     private final RaftNodeImpl node;
 
     private final Transport transport;
-    private final Duration timeout;
 
     @GuardedBy("this") private CompletableFuture<Void> latest = CompletableFuture.completedFuture(null);
 
     LeadershipTransfer(RaftNode node, Transport transport) {
         this.node = (RaftNodeImpl) node;
         this.transport = transport;
-        this.timeout = Duration.ofSeconds(node.getConfig().getLeaderHeartbeatTimeoutSecs());
     }
 
     /** Starts a transfer if the node is the leader and none is in progress. The future never fails. */
     synchronized CompletableFuture<Void> start() {
         if (latest.isDone() && node.getLocalEndpoint().equals(node.getTerm().getLeaderEndpoint())) {
-            latest = CompletableFuture.completedFuture(node)
-                    .thenCompose(RaftNode::getReport)
-                    .thenCompose(report -> transfer(report.getResult()))
-                    .orTimeout(timeout.toSeconds(), TimeUnit.SECONDS)
+            latest = CompletableFuture.completedFuture(null)
+                    .thenComposeAsync(ignored -> transfer(), node.getExecutor()::execute)
+                    .orTimeout(node.getConfig().getLeaderHeartbeatTimeoutSecs(), TimeUnit.SECONDS)
                     .exceptionally(failure -> {
                         LOG.warn(
                                 "member {} failed to transfer the leadership of group {}: {}",
@@ -59,53 +65,56 @@ final class LeadershipTransfer {
         return latest.copy();
     }
 
-    private CompletableFuture<Void> transfer(RaftNodeReport report) {
-        Optional<RaftEndpoint> target = voters(report).max(byMatchIndex(report));
+    private CompletableFuture<Void> transfer() {
+        Optional<RaftEndpoint> target = successor();
         if (target.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        CompletableFuture<Void> transferred =
-                node.transferLeadership(target.get()).thenRun(() -> {});
-        // The node runs these calls in order, and rejects writes during the transfer, so the report has the last entry.
-        return node.getReport()
-                .thenCompose(frozen -> node.waitFor(frozen.getResult().getLog().getLastLogOrSnapshotIndex(), timeout))
-                .thenCompose(committed -> node.getReport())
-                .thenAcceptAsync(
-                        committed -> {
-                            if (!transferred.isDone()) {
-                                triggerElection(committed.getResult(), target.get());
-                            }
-                        },
-                        node.getExecutor()::execute)
-                .thenCompose(triggered -> transferred);
+        OrderedFuture<Object> transferred = new OrderedFuture<>();
+        new TransferLeadershipTask(node, target.get(), transferred).run();
+        // Otherwise MicroRaft has triggered the election, and a second candidate could split the vote.
+        if (hasUncommittedEntries()) {
+            triggerElectionOnceCommitted(transferred);
+        }
+        return transferred.thenRun(() -> {});
     }
 
-    /**
-     * Asks a voter that has the whole log to campaign. Prefers the transfer's target, because MicroRaft may have asked
-     * it already, and it ignores a second request. Runs on the node's thread.
-     */
-    private void triggerElection(RaftNodeReport report, RaftEndpoint target) {
+    private void triggerElectionOnceCommitted(Future<?> transferred) {
+        if (transferred.isDone()) {
+            return;
+        }
+        if (hasUncommittedEntries()) {
+            node.getExecutor()
+                    .schedule(() -> triggerElectionOnceCommitted(transferred), POLL_MILLIS, TimeUnit.MILLISECONDS);
+            return;
+        }
+        BaseLogEntry last = node.state().log().lastLogOrSnapshotEntry();
         RaftMessage request = node.getModelFactory()
                 .createTriggerLeaderElectionRequestBuilder()
                 .setGroupId(node.getGroupId())
                 .setSender(node.getLocalEndpoint())
-                .setTerm(report.getTerm().getTerm())
-                .setLastLogTerm(report.getLog().getLastLogOrSnapshotTerm())
-                .setLastLogIndex(report.getLog().getLastLogOrSnapshotIndex())
+                .setTerm(node.state().term())
+                .setLastLogTerm(last.getTerm())
+                .setLastLogIndex(last.getIndex())
                 .build();
-        voters(report)
-                .max(byMatchIndex(report).thenComparing(target::equals))
-                .ifPresent(voter -> transport.send(voter, request));
+        // Choose again, because only a voter that has the last entry accepts the request.
+        successor().ifPresent(voter -> transport.send(voter, request));
     }
 
-    /** Returns the reachable voters among the followers. */
-    private Stream<RaftEndpoint> voters(RaftNodeReport report) {
-        return report.getLog().getFollowerMatchIndices().keySet().stream()
-                .filter(report.getCommittedMembers().getVotingMembers()::contains)
-                .filter(transport::isReachable);
+    private boolean hasUncommittedEntries() {
+        return node.state().commitIndex() < node.state().log().lastLogOrSnapshotIndex();
     }
 
-    private static Comparator<RaftEndpoint> byMatchIndex(RaftNodeReport report) {
-        return Comparator.comparing(report.getLog().getFollowerMatchIndices()::get);
+    /** Returns the most up-to-date reachable voter, or nothing if the node is not the leader. */
+    private Optional<RaftEndpoint> successor() {
+        LeaderState leader = node.state().leaderState();
+        if (leader == null) {
+            return Optional.empty();
+        }
+        return leader.getFollowerStates().keySet().stream()
+                .filter(node.getCommittedMembers().getVotingMembers()::contains)
+                .filter(transport::isReachable)
+                .max(Comparator.comparingLong(
+                        voter -> leader.getFollowerState(voter).matchIndex()));
     }
 }

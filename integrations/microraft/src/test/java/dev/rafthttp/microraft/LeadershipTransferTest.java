@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs three nodes on the test's thread. No timer fires, so only a transfer's first attempt can replace the leader. */
+/** Runs three nodes on the test's thread. MicroRaft's timers never fire, so it neither retries nor times out. */
 class LeadershipTransferTest {
     private static final List<RaftEndpoint> MEMBERS =
             List.of(MemberEndpoint.of(1), MemberEndpoint.of(2), MemberEndpoint.of(3));
@@ -83,6 +83,18 @@ class LeadershipTransferTest {
         assertThat(leader.getTerm().getLeaderEndpoint()).isEqualTo(MemberEndpoint.of(1));
     }
 
+    @Test
+    void shouldFinishWhenLeaderTerminatesBeforeCommit() {
+        cluster.losingMessages.addAll(MEMBERS);
+        leader.replicate("x");
+        CompletableFuture<Void> finished = transfer.start();
+
+        leader.terminate();
+        cluster.runUntilIdle();
+
+        assertThat(finished).isCompleted();
+    }
+
     private void runTransfer() {
         CompletableFuture<Void> finished = transfer.start();
         cluster.runUntilIdle();
@@ -139,6 +151,11 @@ class LeadershipTransferTest {
         }
 
         @Override
-        public void schedule(Runnable task, long delay, TimeUnit unit) {}
+        public void schedule(Runnable task, long delay, TimeUnit unit) {
+            // MicroRaft's shortest timer is 250 ms.
+            if (unit.toMillis(delay) < 250) {
+                tasks.add(task);
+            }
+        }
     }
 }

@@ -110,7 +110,7 @@ public final class ErrorCheck implements BeforeAllCallback, AfterEachCallback, A
         /**
          * MicroRaft 0.7 logs harmless races as errors without a cause, such as the retry of a finished transfer. It also
          * throws if a snapshot chunk arrives while no leader is known, which any election can cause. Our adapter
-         * resumes that transfer, as {@code StallWatchIT} shows.
+         * resumes the snapshot, as {@code StallWatchIT} shows.
          */
         private static boolean isHarmlessInMicroRaft(@Nullable Throwable cause) {
             return cause == null
