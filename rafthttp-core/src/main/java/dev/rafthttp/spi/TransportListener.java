@@ -11,7 +11,11 @@ public interface TransportListener {
     /** A listener that ignores all events. */
     TransportListener NONE = id -> PeerListener.NONE;
 
-    /** Returns the listener for a peer or remote. Called once, when the member is added. */
+    /**
+     * Returns the listener for a peer or remote. Called when the member is added. If the member turns out to be known
+     * already, as when a remote becomes a peer, it keeps its listener and the new one is discarded. So register a
+     * listener's state on {@link PeerEvent.Started}, not here.
+     */
     PeerListener forPeer(MemberId id);
 
     /**
