@@ -9,7 +9,9 @@ import dev.rafthttp.spi.TransportListener;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.util.Collection;
 import java.util.Collections;
@@ -76,10 +78,29 @@ public final class KvCluster implements AutoCloseable {
                 .ints(MIN_PORT, MAX_PORT)
                 .limit(MAX_PORT - MIN_PORT)
                 .distinct()
-                .filter(KvCluster::isFree)
+                .filter(port -> reserve(port) && isFree(port))
                 .limit(count)
                 .mapToObj(port -> URI.create("http://127.0.0.1:" + port))
                 .toList();
+    }
+
+    /**
+     * Keeps a cluster in another process from choosing a port before its member listens. Closing the server side of a
+     * connection first leaves the port in TIME_WAIT for about a minute. Only sockets with SO_REUSEADDR can bind it.
+     */
+    private static boolean reserve(int port) {
+        InetAddress loopback = InetAddress.getLoopbackAddress();
+        try (ServerSocket listener = new ServerSocket()) {
+            listener.setReuseAddress(false);
+            listener.bind(new InetSocketAddress(loopback, port), 1);
+            listener.setReuseAddress(true);
+            try (Socket client = new Socket(loopback, port);
+                    Socket closedFirst = listener.accept()) {
+                return closedFirst.isConnected() && client.isConnected();
+            }
+        } catch (IOException inUse) {
+            return false;
+        }
     }
 
     private static boolean isFree(int port) {
