@@ -40,7 +40,7 @@ public final class KvCluster implements AutoCloseable {
 
     // Ports are chosen below the ephemeral range, so that no outgoing connection can occupy a stopped member's port.
     private static final int MIN_PORT = 8_200;
-    private static final int MAX_PORT = 12_000;
+    private static final int MAX_PORT = 10_000;
 
     private final RaftGroup group;
     private final SortedMap<MemberId, URI> peerUrls;
