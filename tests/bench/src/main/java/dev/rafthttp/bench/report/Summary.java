@@ -73,7 +73,8 @@ record Summary(Results results) {
         return Lines.format(
                         """
                         Medians of %s from the [benchmarks](docs/design/benchmarks.md) of commit `%s`, with mutual TLS over loopback.
-                        The first two columns use %s, and the third %s.
+                        The libraries run on %s, and the sidecars with their default options.
+                        The last column is %s.
                         A figure is bold if each of its rounds was better than every round of the others.
 
                         | The library | rafthttp | grpc-java | etcd's transport |
