@@ -56,9 +56,8 @@ public final class RejectionResponse extends Exception {
 
     /** Returns whether the member rejected a snapshot because its disk is full. */
     public boolean isOutOfSpace() {
-        // WIRE: etcd has no status for this, and a node's own failure to store a snapshot has none. Both append the
-        // text
-        // of ENOSPC, which Go never translates.
+        // WIRE: etcd has no status for this, and a node's own failure to store a snapshot has none. Both append
+        // the text of ENOSPC, which Go never translates.
         return RejectionReason.statedBy(status, body.strip())
                 .filter(stated -> stated == RejectionReason.INSUFFICIENT_STORAGE
                         || body.toLowerCase(Locale.ROOT).contains("no space left on device"))
