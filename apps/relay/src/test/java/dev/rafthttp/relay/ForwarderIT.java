@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
 import org.eclipse.jetty.server.Response;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -212,11 +213,11 @@ class ForwarderIT {
             client.send("GET /members HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
                 next.headers();
-                Thread writer = new Thread(() -> next.send("HTTP/1.1 200 OK\nContent-Length: " + body.length + "\n\n")
-                        .send(body));
-                writer.start();
+                next.send("HTTP/1.1 200 OK\nContent-Length: " + body.length + "\n\n");
+                CompletableFuture<Void> written = CompletableFuture.runAsync(() -> next.send(body));
                 client.headers();
                 assertThat(client.bytes(body.length)).isEqualTo(body);
+                written.join();
             }
         }
     }

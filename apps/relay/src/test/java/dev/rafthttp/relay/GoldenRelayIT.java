@@ -152,8 +152,7 @@ class GoldenRelayIT {
                     + " application/octet-stream\nContent-Length: "
                     + body.length
                     + "\n\n");
-            Thread sending = new Thread(() -> client.send(body), "sender");
-            sending.start();
+            client.send(body);
             try (RawConnection next = target.accept()) {
                 String headers = next.headers();
                 assertThat(headers).startsWith("POST " + path + " ");
