@@ -152,10 +152,7 @@ class LeadershipTransferTest {
 
         @Override
         public void schedule(Runnable task, long delay, TimeUnit unit) {
-            // MicroRaft's shortest timer is 250 ms.
-            if (unit.toMillis(delay) < 250) {
-                tasks.add(task);
-            }
+            // No timer ever expires, so a transfer that waits for one does not finish.
         }
     }
 }

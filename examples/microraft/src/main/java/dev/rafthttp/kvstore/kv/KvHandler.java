@@ -12,7 +12,6 @@ import java.net.URI;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -133,9 +132,7 @@ final class KvHandler extends Handler.Abstract {
             redirect(request, response, callback, notLeader.getLeader());
         } else if (cause instanceof IndeterminateStateException || cause instanceof TimeoutException) {
             respond(response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, "write outcome unknown; retry the request");
-        } else if (cause instanceof RaftException
-                || cause instanceof RejectedExecutionException
-                || cause instanceof IllegalStateException) {
+        } else if (cause instanceof RaftException || cause instanceof IllegalStateException) {
             respond(response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, cause.toString());
         } else {
             Response.writeError(request, response, callback, cause);

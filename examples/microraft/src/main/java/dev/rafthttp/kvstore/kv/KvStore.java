@@ -12,8 +12,8 @@ public interface KvStore {
      * Replicates a write. Succeeds only on the leader.
      *
      * @return a future that completes with the previous value once the write is committed. If it fails with a {@link
-     *     io.microraft.exception.RaftException}, {@link java.util.concurrent.RejectedExecutionException} or {@link
-     *     IllegalStateException}, a retry may succeed, possibly on another member
+     *     io.microraft.exception.RaftException} or an {@link IllegalStateException}, a retry may succeed, possibly
+     *     on another member
      */
     CompletableFuture<Optional<ByteString>> put(String key, ByteString value);
 }

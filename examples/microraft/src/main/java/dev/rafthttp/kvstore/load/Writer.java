@@ -182,9 +182,7 @@ final class Writer {
     /** Returns whether a retry may succeed, for example after a leader change or when the leader's log was full. */
     private static boolean isTransient(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        return cause instanceof RaftException
-                || cause instanceof RejectedExecutionException
-                || cause instanceof IllegalStateException;
+        return cause instanceof RaftException || cause instanceof IllegalStateException;
     }
 
     private ByteString newValue() {

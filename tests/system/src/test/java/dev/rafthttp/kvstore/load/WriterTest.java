@@ -20,7 +20,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -51,12 +50,11 @@ class WriterTest {
     void shouldRetryWhenFailureIsTransient() {
         store.failures.add(new NotLeaderException(MemberEndpoint.of(1), null));
         store.failures.add(new CannotReplicateException(null));
-        store.failures.add(new RejectedExecutionException());
         store.failures.add(new IllegalStateException("not running"));
 
         run(Writer.KEYS);
 
-        assertThat(stats.retryCount()).isEqualTo(4);
+        assertThat(stats.retryCount()).isEqualTo(3);
         assertThat(stats.violations()).isEmpty();
         assertThat(writer.missingFrom(store.entries)).isEmpty();
     }
