@@ -7,6 +7,7 @@ import io.microraft.RaftNode;
 import io.microraft.RaftNode.RaftNodeBuilder;
 import io.microraft.model.RaftModelFactory;
 import io.microraft.model.impl.DefaultRaftModelFactory;
+import io.microraft.report.RaftNodeReport.RaftNodeReportReason;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -62,6 +63,12 @@ final class GroupReplica {
 
     RaftNode node() {
         return node;
+    }
+
+    /** Returns whether MicroRaft terminated the node after a fatal failure. The node must have terminated. */
+    boolean hasFailed() {
+        // A terminated node returns its last report at once. The builder's report listener belongs to the user.
+        return node.getReport().join().getResult().getReason() == RaftNodeReportReason.FATAL_FAILURE;
     }
 
     private long id() {

@@ -27,6 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +50,7 @@ public final class MicroRaftGroups implements AutoCloseable {
     private final Map<Long, GroupReplica> replicas = new ConcurrentHashMap<>();
     private final UnknownGroupHandler unknownGroups;
     private final Consumer<RaftTransportException> onFailure;
+    private final LongConsumer onGroupFailure;
     private final ManagedLink link;
     private final GroupReplica.Host host;
     private final List<ScheduledExecutorService> threads;
@@ -75,6 +77,7 @@ public final class MicroRaftGroups implements AutoCloseable {
     private MicroRaftGroups(Builder builder, OperationCodec operations) {
         unknownGroups = builder.unknownGroups;
         onFailure = builder.onFailure;
+        onGroupFailure = builder.onGroupFailure;
         MemberId id = builder.local.id();
         link = builder.links.build(
                 new LinkOptions.Owner(new Receiver(), options -> options.groups(true), this::onDraining, onFailure));
@@ -166,7 +169,7 @@ public final class MicroRaftGroups implements AutoCloseable {
                     + (isClosed ? " is closed" : " already hosts a replica of this group"));
         }
         ScheduledExecutorService thread = threads.get(Math.floorMod(Long.hashCode(group), threads.size()));
-        GroupReplica replica = new GroupReplica(host, group, node, thread, ended -> replicas.remove(group, ended));
+        GroupReplica replica = new GroupReplica(host, group, node, thread, ended -> onTerminated(group, ended));
         replicas.put(group, replica);
         return replica.node()
                 .start()
@@ -176,6 +179,16 @@ public final class MicroRaftGroups implements AutoCloseable {
                     }
                 })
                 .thenApply(started -> replica.node());
+    }
+
+    private void onTerminated(long group, GroupReplica replica) {
+        try {
+            if (replica.hasFailed()) {
+                onGroupFailure.accept(group);
+            }
+        } finally {
+            replicas.remove(group, replica);
+        }
     }
 
     /**
@@ -292,6 +305,7 @@ public final class MicroRaftGroups implements AutoCloseable {
         private final List<MemberEndpoint> members;
         private final LinkOptions links;
         private Consumer<RaftTransportException> onFailure = failure -> {};
+        private LongConsumer onGroupFailure = group -> {};
         private LongFunction<MemberId> memberOf = MemberId::new;
         private UnknownGroupHandler unknownGroups = (groups, envelope) -> {};
         private int threads = Runtime.getRuntime().availableProcessors();
@@ -328,6 +342,20 @@ public final class MicroRaftGroups implements AutoCloseable {
          */
         public Builder onFailure(Consumer<RaftTransportException> failures) {
             onFailure = failures;
+            return this;
+        }
+
+        /**
+         * Sets the listener for groups whose local replica MicroRaft has terminated after a fatal failure, typically an
+         * exception from its store. MicroRaft logs the cause. The member and its other groups keep running.
+         *
+         * <p>The listener receives the group ID on that group's thread, and must not block. The replica is removed when
+         * the listener returns, so the {@link UnknownGroupHandler} sees no message for the group before then. To restart
+         * the replica from its store, {@linkplain MicroRaftGroups#add add} it once the future of {@link
+         * MicroRaftGroups#remove} has completed.
+         */
+        public Builder onGroupFailure(LongConsumer failedGroups) {
+            onGroupFailure = failedGroups;
             return this;
         }
 

@@ -12,9 +12,11 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.Encoding;
+import dev.rafthttp.microraft.fixture.FailingStore;
 import dev.rafthttp.microraft.fixture.Leaders;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.FreeUrls;
 import io.microraft.MembershipChangeMode;
 import io.microraft.RaftConfig;
@@ -31,6 +33,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.LongStream;
@@ -56,6 +59,7 @@ class MicroRaftGroupsIT {
             .toList();
     private final Map<Replica, Register> registers = new ConcurrentHashMap<>();
     private final List<MicroRaftGroups> members = new ArrayList<>();
+    private final List<Object> failures = new CopyOnWriteArrayList<>();
     private volatile MicroRaftGroups.UnknownGroupHandler unknownGroups = (groups, envelope) -> {};
 
     private record Replica(long group, long id) {}
@@ -70,6 +74,9 @@ class MicroRaftGroupsIT {
         return MicroRaftGroups.builder(new ClusterId(0xcafe), local, endpoints)
                 .memberOfReplica(replica -> new MemberId(replica & 0xf))
                 .unknownGroups((groups, envelope) -> unknownGroups.handle(groups, envelope))
+                .onFailure(failures::add)
+                .onGroupFailure(
+                        group -> failures.add(new Replica(group, local.id().value())))
                 .threads(2)
                 .build(OperationCodec.strings());
     }
@@ -100,6 +107,26 @@ class MicroRaftGroupsIT {
         assertThat(threads()).isEqualTo(6);
         close();
         eventually().until(() -> threads() == 0);
+    }
+
+    @Test
+    @ExpectedErrors("is terminating after a fatal failure")
+    void shouldEndAndReportOnlyOneGroupWhenItsStoreFails() {
+        FailingStore store = new FailingStore();
+        member(1).add(7, node(7, 1, 1, 2, 3).setStore(store)).join();
+        member(2).add(7, node(7, 2, 1, 2, 3)).join();
+        member(3).add(7, node(7, 3, 1, 2, 3)).join();
+        // Groups 7 and 9 share a thread.
+        createGroup(9, 1, 2, 3);
+
+        store.fail();
+        write(7, "lost by member 1");
+        eventually().until(() -> member(1).node(7).isEmpty());
+
+        write(9, "unaffected");
+        awaitValue(9, 1, "unaffected");
+        close();
+        assertThat(failures).containsExactly(new Replica(7, 1));
     }
 
     @Test

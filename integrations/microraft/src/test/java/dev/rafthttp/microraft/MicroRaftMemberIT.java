@@ -5,6 +5,7 @@ import static io.microraft.MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER;
 import static io.microraft.MembershipChangeMode.REMOVE_MEMBER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.InstanceOfAssertFactories.THROWABLE;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -12,6 +13,8 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.Encoding;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.microraft.fixture.FailingStore;
 import dev.rafthttp.microraft.fixture.Leaders;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.testkit.ExpectedErrors;
@@ -48,6 +51,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -78,6 +82,7 @@ class MicroRaftMemberIT {
             .toList();
     private final Map<Integer, MicroRaftMember> running = new TreeMap<>();
     private final Map<Integer, Store> stores = new HashMap<>();
+    private final List<RaftTransportException> failures = new CopyOnWriteArrayList<>();
     private volatile List<Object> snapshotChunks = List.of("state");
     private volatile List<Object> installedChunks = List.of();
 
@@ -253,6 +258,46 @@ class MicroRaftMemberIT {
         assertReplicatedTo(4);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    @ExpectedErrors("is terminating after a fatal failure")
+    void shouldReportFailureWhenStoreOfLeaderOrFollowerFails(int leader) throws IOException {
+        FailingStore store = new FailingStore();
+        running.put(
+                3,
+                MicroRaftMember.builder(CLUSTER, endpoint(3), endpoints.subList(0, 3))
+                        .raft(raft -> raft.setConfig(CONFIG).setStore(store))
+                        .onFailure(failures::add)
+                        .build(new Stateless(), OperationCodec.strings()));
+        member(3).start();
+        start(1, 2);
+        lead(leader);
+
+        store.fail();
+        eventually().until(() -> {
+            node(leader).replicate("x");
+            return !failures.isEmpty();
+        });
+
+        assertThat(node(3).getStatus()).isEqualTo(RaftNodeStatus.TERMINATED);
+        assertThat(member(3).transferLeadership()).isCompleted();
+        stop(3);
+        assertThat(failures)
+                .singleElement(THROWABLE)
+                .isInstanceOf(NodeFailedException.class)
+                .hasMessageContaining("member 3");
+        assertReplicatedTo(2);
+    }
+
+    @Test
+    void shouldReportNoFailureWhenClosed() throws IOException {
+        start(1);
+
+        stop(1);
+
+        assertThat(failures).isEmpty();
+    }
+
     @Test
     void shouldRejectEndpointWithMissingOrInvalidUrl() {
         assertThatThrownBy(() -> MicroRaftMember.builder(CLUSTER, endpoint(1), List.of(MemberEndpoint.of(2)))
@@ -288,7 +333,8 @@ class MicroRaftMemberIT {
             Store store = stores.computeIfAbsent(id, none -> new Store());
             MicroRaftMember.Builder builder = MicroRaftMember.builder(CLUSTER, endpoint(id), endpoints.subList(0, 3))
                     .transport(transport -> transport.maxMessageBytes(512 << 10))
-                    .raft(raft -> raft.setConfig(CONFIG).setStore(store));
+                    .raft(raft -> raft.setConfig(CONFIG).setStore(store))
+                    .onFailure(failures::add);
             store.restore().ifPresent(builder::restoredState);
             running.put(id, builder.build(new Stateless(), OperationCodec.strings()));
             member(id).start();

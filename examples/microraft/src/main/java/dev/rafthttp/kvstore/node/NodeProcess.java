@@ -9,6 +9,7 @@ import dev.rafthttp.kvstore.kv.KvOperations;
 import dev.rafthttp.kvstore.kv.KvServer;
 import dev.rafthttp.kvstore.store.SqliteDisk;
 import dev.rafthttp.microraft.MicroRaftMember;
+import dev.rafthttp.sidecarclient.WrongSidecarException;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import java.io.UncheckedIOException;
 import java.security.SecureRandom;
@@ -102,11 +103,13 @@ final class NodeProcess implements AutoCloseable {
     private void onFailure(RaftTransportException cause) {
         if (cause instanceof RemovedMemberException) {
             fail(new FatalException(cause.getMessage(), cause, EXIT_REMOVED));
-        } else {
+        } else if (cause instanceof WrongSidecarException) {
             fail(new FatalException(
                     cause.getMessage() + "; --name, --initial-cluster and --initial-cluster-token must match the"
                             + " sidecar's configuration",
                     cause));
+        } else {
+            fail(new FatalException(cause.getMessage(), cause));
         }
     }
 
