@@ -39,7 +39,8 @@ class SessionTest(unittest.IsolatedAsyncioTestCase):
 
     async def accept(self) -> pb.FromNode:
         self.reader, self.writer = await self.connections.get()
-        self.addCleanup(self.writer.transport.abort)
+        # The cleanup must refer to the writer, which would close the connection if it were garbage collected.
+        self.addCleanup(lambda writer: writer.transport.abort(), self.writer)
         await self.reader.readuntil(b"\r\n\r\n")
         self.writer.write(b"HTTP/1.1 101 Switching Protocols\r\n\r\n")
         return await self.read()

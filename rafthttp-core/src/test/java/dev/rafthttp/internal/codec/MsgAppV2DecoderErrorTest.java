@@ -143,6 +143,19 @@ class MsgAppV2DecoderErrorTest {
         }
     }
 
+    /** The version of protobuf-java decides whether the offset is that of the tag's start or its end. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldReportOffsetWithinTagWhenTagIsUnterminated(boolean byteByByte) {
+        String frame = "02" + "000000000000000c" + "1001" + "ff".repeat(10) + "00".repeat(20);
+        long tagOffset = 1 + Long.BYTES + 2;
+
+        assertThatThrownBy(() -> decode(newMsgAppV2Decoder(), frame, byteByByte))
+                .isInstanceOfSatisfying(
+                        CorruptFrameException.class, e -> assertThat(e.offset()).isBetween(tagOffset, tagOffset + 10))
+                .hasCauseInstanceOf(InvalidProtocolBufferException.class);
+    }
+
     /** Each case is an invalid body and the offset at which the parser detects the error. */
     @ParameterizedTest
     @CsvSource({
@@ -152,7 +165,6 @@ class MsgAppV2DecoderErrorTest {
         "0c, 1, unmatched end-group tag",
         "1001 0c 1001, 3, end-group tag between fields",
         "0b, 1, unterminated group",
-        "ff ff ff ff ff ff ff ff ff ff, 10, unterminated tag",
         "10, 1, missing varint",
         "10 ff, 2, truncated varint",
         "62 05 00, 2, truncated bytes",

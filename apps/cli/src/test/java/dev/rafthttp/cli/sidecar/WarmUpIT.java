@@ -41,6 +41,11 @@ class WarmUpIT {
                 .toArray(String[]::new));
     }
 
+    /** Omits the JVM's own warning about the missing temporary directory, which Java 17 does not print. */
+    private static String outputOf(ChildProcess process) {
+        return process.output().replaceFirst("WARNING: java.io.tmpdir directory does not exist\\R", "");
+    }
+
     private void assertMessagePathIsLoaded() throws IOException {
         String loaded = Files.readString(directory.resolve("classes"));
         assertThat(List.of(".NodeQueue ", ".PushStream ", ".InboundPushStream ", ".MsgAppV2Decoder "))
@@ -58,7 +63,7 @@ class WarmUpIT {
                 assertThat(metrics).asString(StandardCharsets.UTF_8).doesNotContain("peer=");
             }
             assertThat(sidecar.terminate()).isZero();
-            assertThat(sidecar.output())
+            assertThat(outputOf(sidecar))
                     .containsOnlyOnce("started sidecar")
                     .doesNotContain("warm-up", "node attached", "added peer", "WARN", "SLF4J");
         }
@@ -85,7 +90,7 @@ class WarmUpIT {
                             Files.exists(classes) && Files.readString(classes).contains(".WarmUpExchange "));
 
             assertThat(sidecar.terminate()).isZero();
-            assertThat(sidecar.output()).isEmpty();
+            assertThat(outputOf(sidecar)).isEmpty();
         }
     }
 
@@ -94,7 +99,7 @@ class WarmUpIT {
         try (ChildProcess sidecar = start("sidecar", "--member-id=x")) {
             assertThat(sidecar.awaitExit(Duration.ofMinutes(1))).isEqualTo(2);
 
-            assertThat(sidecar.output()).hasLineCount(1);
+            assertThat(outputOf(sidecar)).hasLineCount(1);
         }
     }
 }
