@@ -23,11 +23,11 @@ jobs:
     steps:
       - name: Install what the actions need
         run: apt-get -qq update && apt-get -qq install -y git ca-certificates bzip2
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # The API check and the rolling upgrade build earlier commits from the history.
           fetch-depth: 0
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - name: Run the tests
@@ -37,7 +37,7 @@ jobs:
           git config --global safe.directory "$PWD"
           .ci/run ${PART:+full --long "$PART"}
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: reports-${{ inputs.part || 'ci' }}
           path: "**/target/*-reports"
