@@ -14,7 +14,7 @@ import org.eclipse.jetty.util.Callback;
 /**
  * An error handler that prevents a malformed request from corrupting the input of other connections. Thread-safe.
  *
- * <p>Jetty (as of 12.1.15) responds to a parse error on a second thread. When that exchange completes, Jetty reads from
+ * <p>Jetty (as of 12.1.16) responds to a parse error on a second thread. When that exchange completes, Jetty reads from
  * the connection again, even if the first thread is still reading. One thread can then return the input buffer to the
  * pool while the other is still filling it, and another connection can acquire the same buffer. This handler therefore
  * never completes such an exchange. Instead, it closes the connection after writing the response, as the second read
