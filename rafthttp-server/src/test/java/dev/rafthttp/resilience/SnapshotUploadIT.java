@@ -221,6 +221,33 @@ class SnapshotUploadIT {
     }
 
     @Test
+    void shouldFailDeposedLeadersUploadAndDeliverThatOfItsSuccessor() throws IOException {
+        MemberId successorId = new MemberId(3);
+        follower.addPeer(successorId, List.of(NOWHERE));
+        CompletionStage<Void> deposed = sendPrefix();
+        Message newer = message(0).toBuilder()
+                .setFrom(3)
+                .setTerm(message(0).getTerm() + 1)
+                .build();
+        try (JettyRaftTransport successor = member(successorId)
+                .peer(FOLLOWER, proxy.target.toString())
+                .snapshotRate(100_000)
+                .build(new RecordingCallback())) {
+            successor.start();
+            CompletionStage<Void> outcome = successor.sendSnapshot(Envelope.of(newer), SnapshotSource.of(file));
+            await().until(() -> follower.status().peers().stream()
+                    .anyMatch(peer ->
+                            peer.id().equals(successorId) && !peer.snapshots().isEmpty()));
+
+            resetHeld();
+
+            assertThat(deposed).failsWithin(TIMEOUT).withThrowableThat().withMessageContaining("obsolete upload");
+            successor.setSnapshotRate(0);
+            assertArrived(outcome, FAILURE);
+        }
+    }
+
+    @Test
     void shouldResumeOnNewUrlWhenPeerMoves() throws IOException {
         CompletionStage<Void> outcome = sendPrefix();
         try (HttpProxy other = new HttpProxy(proxy.target, HttpProxy.Chunked.PASSED)) {

@@ -114,6 +114,7 @@ final class HttpSnapshots implements SnapshotClient {
         if (uploadRequest instanceof Offer offer) {
             fields.put(UploadHeaders.COMPLETE, UploadHeaders.FALSE)
                     .put(UploadHeaders.SNAPSHOT, UploadHeaders.snapshot(offer))
+                    .put(UploadHeaders.SENDER_TERM, Long.toUnsignedString(offer.senderTerm()))
                     .put(UploadHeaders.LENGTH, offer.length());
         } else if (uploadRequest instanceof Part part) {
             fields.put(UploadHeaders.COMPLETE, UploadHeaders.FALSE).put(UploadHeaders.OFFSET, part.offset());

@@ -76,6 +76,7 @@ public enum RejectionReason {
     SNAPSHOT_NOT_PROCESSED(500, "failed to process raft message"),
     INVALID_UPLOAD(400, "invalid upload"),
     UNKNOWN_UPLOAD(404, "no such upload"),
+    OBSOLETE_UPLOAD(409, "obsolete upload"),
     CHECKSUM_MISMATCH(400, "checksum mismatch"),
     DIGEST_MISMATCH(400, "digest mismatch"),
     INSUFFICIENT_STORAGE(507, "not enough space for the snapshot");

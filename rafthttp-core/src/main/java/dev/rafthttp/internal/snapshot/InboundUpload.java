@@ -70,9 +70,6 @@ final class InboundUpload {
      */
     private static final long WAIT_HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** How long another upload must have been silent to count as abandoned. A slow one still receives some bytes. */
-    private static final long ABANDONED_NANOS = TimeUnit.SECONDS.toNanos(1);
-
     private enum Phase {
         LOADING,
         OPEN,
@@ -115,7 +112,9 @@ final class InboundUpload {
     private long syncedUpTo;
     private boolean isSyncing;
     private long lastRequestNanos;
-    private long offeredNanos;
+
+    /** The sender's term in its latest offer, or 0 if unknown. A reelected sender resumes with a higher one. */
+    private long senderTerm;
 
     /** Whether the sender canceled during completion. It does not repeat that request if the sync is slow. */
     private boolean isCanceled;
@@ -179,13 +178,27 @@ final class InboundUpload {
         return group;
     }
 
+    long senderTerm() {
+        return senderTerm;
+    }
+
+    void setSenderTerm(long latest) {
+        senderTerm = latest;
+    }
+
+    /** Returns whether this upload was offered in a later term than the given one. Term 0 is unknown, not early. */
+    boolean isFromLaterTermThan(long otherTerm) {
+        return otherTerm != 0 && Long.compareUnsigned(senderTerm, otherTerm) > 0;
+    }
+
     /**
-     * Returns whether this upload is older than a verified one of its group, or has been silent since that one was
-     * offered. An equal index proves nothing, because MicroRaft's members send the chunks of one snapshot in parallel.
+     * Returns whether this upload makes another one of its group obsolete. The senders' terms decide, or else the
+     * indexes. If those are equal too, both are needed: MicroRaft's members send the chunks of one snapshot in parallel.
      */
-    boolean isSupersededBy(InboundUpload verified) {
-        boolean isAbandoned = lastRequestNanos - verified.offeredNanos <= 0 && idleNanos() >= ABANDONED_NANOS;
-        return group == verified.group && (Long.compareUnsigned(index, verified.index) < 0 || isAbandoned);
+    boolean obsoletes(InboundUpload other) {
+        return group == other.group
+                && !other.isFromLaterTermThan(senderTerm)
+                && (isFromLaterTermThan(other.senderTerm) || Long.compareUnsigned(index, other.index) > 0);
     }
 
     /** Returns whether the upload still owns its partial file. */
@@ -256,7 +269,6 @@ final class InboundUpload {
         if (!id.isEmpty()) {
             meter.retried(RetryReason.CONNECTION, "resumed at byte " + file.length());
         }
-        offeredNanos = environment.scheduler().nanoTime();
         announced = offer.length();
         inline = offer.inline();
         directory.reserve(Math.max(0, announced - file.length()));
@@ -483,7 +495,8 @@ final class InboundUpload {
         }
     }
 
-    private boolean isIncomplete() {
+    /** Returns whether the upload has neither ended nor been verified. */
+    boolean isIncomplete() {
         return phase == Phase.LOADING || phase == Phase.OPEN;
     }
 

@@ -240,7 +240,7 @@ public final class SnapshotSender {
 
         private SnapshotTransfer newUpload() {
             SnapshotContent content = SnapshotContent.ofUpload(message, data);
-            Offer offer = new Offer(group(), key.term(), key.index(), content.length(), inline);
+            Offer offer = new Offer(group(), message.getTerm(), key.term(), key.index(), content.length(), inline);
             return new SnapshotUpload(
                     environment, peer, rate, client, content, offer, delivery, () -> beginWait(this), this::fallBack);
         }

@@ -28,6 +28,9 @@ public final class UploadHeaders {
      */
     public static final String SNAPSHOT = "X-Rafthttp-Snapshot";
 
+    /** Optional offer request header: the term of the MsgSnap, in decimal. Its absence means 0. */
+    public static final String SENDER_TERM = "X-Rafthttp-Sender-Term";
+
     /**
      * Header of an offer's response and of a completion: the digest of the bytes before {@link #OFFSET}. RFC 9530's
      * {@code Repr-Digest} has no name for XXH3.
@@ -49,6 +52,7 @@ public final class UploadHeaders {
     public static final String FALSE = "?0";
 
     private static final Pattern NUMBER = Pattern.compile("\\d{1,15}");
+    private static final Pattern TERM = Pattern.compile("\\d{1,20}");
     private static final Pattern TERM_AND_INDEX =
             Pattern.compile("(?:([1-9]\\d{0,19})/)?(\\d{1,20})-(\\d{1,20})(;inline)?");
     private static final Pattern LOCATION = Pattern.compile(".*" + Protocol.UPLOADS_PATH + "/([A-Za-z0-9-]{1,64})");
@@ -115,16 +119,27 @@ public final class UploadHeaders {
         String expected = "TERM-INDEX or GROUP/TERM-INDEX (unsigned 64-bit decimal integers)";
         Matcher name = match(SNAPSHOT, TERM_AND_INDEX, expected);
         long length = number(LENGTH);
+        long senderTerm = header.apply(SENDER_TERM) == null ? 0 : senderTerm();
         try {
             long group = name.group(1) == null ? Envelope.NO_GROUP : Long.parseUnsignedLong(name.group(1));
             return new Offer(
                     group,
+                    senderTerm,
                     Long.parseUnsignedLong(name.group(2)),
                     Long.parseUnsignedLong(name.group(3)),
                     length,
                     name.group(4) != null);
         } catch (NumberFormatException e) {
             throw new IllegalArgumentException(SNAPSHOT + " " + name.group() + ": expected " + expected, e);
+        }
+    }
+
+    private long senderTerm() {
+        String expected = "an unsigned 64-bit decimal integer";
+        try {
+            return Long.parseUnsignedLong(match(SENDER_TERM, TERM, expected).group());
+        } catch (NumberFormatException e) {
+            throw invalid(SENDER_TERM, expected);
         }
     }
 

@@ -12,10 +12,13 @@ public sealed interface UploadRequest {
      * rejected.
      *
      * @param group the snapshot's group, or {@link dev.rafthttp.Envelope#NO_GROUP}
+     * @param senderTerm the term of the MsgSnap, or 0 if it has none
+     * @param term the term in the snapshot's metadata
      * @param length the content length in bytes
      * @param inline whether the data is the message's own {@code snapshot.data}, rather than an accompanying file
      */
-    record Offer(long group, long term, long index, long length, boolean inline) implements UploadRequest {}
+    record Offer(long group, long senderTerm, long term, long index, long length, boolean inline)
+            implements UploadRequest {}
 
     /** A request that refers to an existing upload by ID. */
     sealed interface ToUpload extends UploadRequest {

@@ -149,7 +149,11 @@ public final class Uploads {
             throw new SnapshotRejectedException(
                     RejectionReason.SNAPSHOT_NOT_PROCESSED, "peer " + sender.id() + " has been removed");
         }
-        Offer offer = (Offer) request;
+        return admit(sender, (Offer) request);
+    }
+
+    /** Returns the upload that an offer starts or resumes, after suspending those that it makes obsolete. */
+    private InboundUpload admit(Peer sender, Offer offer) throws IOException {
         if (offer.group() != Envelope.NO_GROUP && !environment.config().groups()) {
             throw new SnapshotRejectedException(
                     RejectionReason.INVALID_UPLOAD,
@@ -164,9 +168,36 @@ public final class Uploads {
         uploads.stream()
                 .filter(upload -> upload.isWaiting() && upload.uses(path))
                 .forEach(InboundUpload::abandon);
+        rejectIfObsolete(offer);
         Optional<InboundUpload> active =
                 uploads.stream().filter(upload -> upload.uses(path)).findAny();
-        return active.isPresent() ? active.get() : begin(sender, offer);
+        InboundUpload offered = active.isPresent() ? active.get() : begin(sender, offer);
+        offered.setSenderTerm(offer.senderTerm());
+        suspendObsoletedBy(offered);
+        return offered;
+    }
+
+    /**
+     * Keeps a deposed leader from taking back the space that its successor needs. Only an incomplete upload counts,
+     * because a cluster that is restored from a backup starts with lower terms.
+     */
+    private void rejectIfObsolete(Offer offer) throws SnapshotRejectedException {
+        for (InboundUpload other : uploads) {
+            if (other.group() == offer.group()
+                    && other.isIncomplete()
+                    && other.isFromLaterTermThan(offer.senderTerm())) {
+                throw new SnapshotRejectedException(
+                        RejectionReason.OBSOLETE_UPLOAD,
+                        "offered in term " + Long.toUnsignedString(offer.senderTerm()) + ", but member "
+                                + other.sender().id() + " is uploading a snapshot in term "
+                                + Long.toUnsignedString(other.senderTerm()));
+            }
+        }
+    }
+
+    /** A suspended upload's file is unused, so its space is reclaimed when needed. */
+    private void suspendObsoletedBy(InboundUpload newer) {
+        uploads.stream().filter(newer::obsoletes).forEach(InboundUpload::suspend);
     }
 
     private InboundUpload begin(Peer sender, Offer offer) throws IOException {
@@ -220,7 +251,7 @@ public final class Uploads {
      * of the verified snapshot.
      */
     private void deleteAbandoned(InboundUpload verified) {
-        uploads.stream().filter(other -> other.isSupersededBy(verified)).forEach(InboundUpload::suspend);
+        suspendObsoletedBy(verified);
         try {
             directory.deleteUnused(verified.group());
         } catch (IOException | RuntimeException e) {

@@ -25,6 +25,9 @@ final class Snapshots {
     /** Substrings of the error messages that the simulation is expected to trigger. */
     private static final List<String> ERRORS = List.of("not enough space", "was removed", "single post");
 
+    /** Snapshots are sent in any term up to this one, so that uploads from different members make each other obsolete. */
+    private static final int LAST_TERM = 2;
+
     private final World world;
     private final Checker checker;
 
@@ -61,14 +64,14 @@ final class Snapshots {
      * Creates a snapshot. Indexes and sizes are often reused, so that an upload can encounter a partial file from an
      * earlier attempt.
      */
-    private Content newContent(Link link, int bytes) {
+    private Content newContent(Link link, long term, int bytes) {
         int same = world.chance(3) ? world.random.nextInt(bytes + 1) : bytes;
         ByteString data = Checker.DATA.substring(0, same).concat(Checker.DATA.substring(same + 1, bytes + 1));
         Message message = Message.newBuilder()
                 .setType(MessageType.MsgSnap)
                 .setFrom(link.owner.id.value())
                 .setTo(link.to.value())
-                .setTerm(1)
+                .setTerm(term)
                 .setCommit(contents.size())
                 .setSnapshot(Snapshot.newBuilder()
                         .setData(Checker.DATA.substring(0, world.chance(10) ? 70 << 10 : 0))
@@ -97,7 +100,10 @@ final class Snapshots {
         Content content = between(link)
                 .reduce((earlier, later) -> later)
                 .filter(each -> world.chance(3))
-                .orElseGet(() -> newContent(link, world.anyOf(List.of(0, 1_000, 90_000, 200_000, 200_000))));
+                .orElseGet(() -> newContent(
+                        link,
+                        world.random.nextInt(LAST_TERM + 1),
+                        world.anyOf(List.of(0, 1_000, 90_000, 200_000, 200_000))));
         send(link, content, failure -> {
             ERRORS.stream().filter(failure::contains).forEach(error -> checker.saw("snapshot: " + error));
             world.require(!failure.contains("cannot start snapshot transfer"), () -> failure);
@@ -107,7 +113,7 @@ final class Snapshots {
     void sendWithoutFaults(Link link) {
         send(
                 link,
-                newContent(link, 50_000),
+                newContent(link, LAST_TERM, 50_000),
                 failure -> world.require(false, () -> "snapshot failed without a fault: " + failure));
     }
 

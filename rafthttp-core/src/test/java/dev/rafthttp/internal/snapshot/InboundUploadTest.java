@@ -2,7 +2,6 @@ package dev.rafthttp.internal.snapshot;
 
 import static dev.rafthttp.testkit.FileOperation.sync;
 import static java.time.Duration.ZERO;
-import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -170,28 +169,96 @@ class InboundUploadTest {
         assertThat(receiver.files()).contains(ofOtherGroup).doesNotContainAnyElementsOf(ofGroup);
     }
 
+    /** The new offer is for group 0 and index 5. The last term is the largest unsigned one. */
     @ParameterizedTest
     @CsvSource({
-        "0, 4, 0, true",
-        "0, 5, 999, false",
-        "0, 5, 1000, true",
-        "0, 6, 1000, true",
-        "1, 4, 1000, false",
+        // The earlier upload's group, term and index, and the new offer's term.
+        "0, 1, 6, 2, true",
+        "0, 2, 4, 2, true",
+        "0, 2, 5, 2, false",
+        "0, 2, 6, 2, false",
+        "0, 0, 4, 2, true",
+        "0, 0, 5, 2, false",
+        "0, 2, 4, 0, true",
+        "0, 2, 6, 0, false",
+        "1, 1, 4, 2, false",
+        "1, 3, 6, 2, false",
+        "0, 1, 6, -1, true",
     })
-    void shouldEndOlderOrAbandonedUploadBeforeDelivery(long group, long index, long silentMillis, boolean isEnded) {
-        Peer oldLeader = receiver.newPeer(3);
-        String id = ((Accepted) request(oldLeader, new Offer(group, 0, index, 100, false))).id();
-        request(oldLeader, partData(id, 0, DATA));
-        receiver.pass(ofMillis(silentMillis));
-        Path file = pathOf(oldLeader.id(), group, index);
+    void shouldSuspendOnlyObsoleteUploadWhenOfferArrives(
+            long group, long term, long index, long newTerm, boolean isObsolete) {
+        Peer other = receiver.newPeer(3);
+        String id = ((Accepted) request(other, new Offer(group, term, 0, index, 100, false))).id();
+        request(other, partData(id, 0, DATA));
+
+        assertThat(offerInTerm(receiver.sender, newTerm, 5, 100)).isInstanceOf(Accepted.class);
+
+        assertThat(request(other, partData(id, DATA.size(), DATA)) instanceof Rejected)
+                .isEqualTo(isObsolete);
+        assertThat(pathOf(other.id(), group, index))
+                .as("until its space is needed")
+                .exists();
+    }
+
+    @Test
+    void shouldGiveDeposedLeadersSpaceToItsSuccessor() {
+        Peer deposed = receiver.newPeer(3);
+        String id = ((Accepted) offerInTerm(deposed, 1, 5, QUOTA)).id();
+        request(deposed, partData(id, 0, DATA));
+
+        assertThat(offerInTerm(receiver.sender, 2, 5, QUOTA)).isInstanceOf(Accepted.class);
+
+        assertThat(pathOf(deposed.id(), 0, 5)).doesNotExist();
+        assertRejected(offerInTerm(deposed, 1, 5, QUOTA), RejectionReason.OBSOLETE_UPLOAD);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"delivered", "waiting", "canceled", "expired"})
+    void shouldRejectLowerTermOnlyWhileHigherTermsUploadIsIncomplete(String outcome) {
+        Peer other = receiver.newPeer(3);
+        String id = ((Accepted) offerInTerm(receiver.sender, 9, 5, CONTENT.size())).id();
+        part(id, 0, CONTENT);
+        assertRejected(offerInTerm(other, 8, 6, 100), RejectionReason.OBSOLETE_UPLOAD);
+
+        receiver.accepted = outcome.equals("waiting") ? new CompletableFuture<>() : receiver.accepted;
+        switch (outcome) {
+            case "canceled" -> request(new Cancel(id));
+            case "expired" -> receiver.pass(ofSeconds(40));
+            default -> request(new Complete(id, CONTENT.size(), digest(CONTENT)));
+        }
+
+        assertThat(offerInTerm(other, 8, 6, 100)).isInstanceOf(Accepted.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldResumeInNewTermWhenSenderIsReelected(boolean wasSuspended) {
+        Peer interim = receiver.newPeer(3);
+        part(((Accepted) offerInTerm(receiver.sender, 1, 5, 100)).id(), 0, DATA);
+        if (wasSuspended) {
+            offerInTerm(interim, 2, 6, 100);
+        }
+
+        Accepted resumed = (Accepted) offerInTerm(receiver.sender, 3, 5, 100);
+
+        assertThat(resumed.offset()).isEqualTo(DATA.size());
+        assertRejected(offerInTerm(interim, 2, 6, 100), RejectionReason.OBSOLETE_UPLOAD);
+        assertThat(part(resumed.id(), DATA.size(), DATA)).isEqualTo(Status.DONE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 4, true", "2, 4, true", "2, 5, false"})
+    void shouldDeleteObsoleteUploadThatWasOfferedLaterBeforeDelivery(long term, long index, boolean isObsolete) {
+        Peer other = receiver.newPeer(3);
+        String id = ((Accepted) offerInTerm(receiver.sender, 2, 5, CONTENT.size())).id();
+        request(other, partData(((Accepted) offerInTerm(other, term, index, 100)).id(), 0, DATA));
         List<Boolean> existed = new ArrayList<>();
-        receiver.onDelivery = () -> existed.add(Files.exists(file));
+        receiver.onDelivery = () -> existed.add(Files.exists(pathOf(other.id(), 0, index)));
 
-        assertThat(upload(CONTENT)).isEqualTo(Status.DONE);
+        part(id, 0, CONTENT);
+        assertThat(request(new Complete(id, CONTENT.size(), digest(CONTENT)))).isEqualTo(Status.DONE);
 
-        assertThat(existed).containsExactly(!isEnded);
-        assertThat(request(oldLeader, partData(id, DATA.size(), DATA)) instanceof Rejected)
-                .isEqualTo(isEnded);
+        assertThat(existed).containsExactly(!isObsolete);
     }
 
     @Test
@@ -205,37 +272,21 @@ class InboundUploadTest {
         assertThat(receiver.files()).containsExactly(older);
     }
 
-    /** MicroRaft's chunks share a term and an index. The slow one does not even complete a block in a second. */
+    /** MicroRaft's chunks share a term and an index. Behind a buffering proxy, a slow one is silent for whole parts. */
     @Test
-    void shouldCompleteSlowChunkBesideRepeatedFastOnes() {
+    void shouldCompleteSilentChunkBesideRepeatedFastOnes() {
         Peer slow = receiver.newPeer(3);
         ByteString content = content(MESSAGE.toBuilder().setFrom(3).build());
-        byte[] body = TestSnapshots.partBody(content.toByteArray());
-        String id = ((Accepted) request(slow, new Offer(0, 0, 5, content.size(), false))).id();
+        String id = ((Accepted) offerInTerm(slow, 0, 5, content.size())).id();
 
-        for (int i = 0; i < body.length; i++) {
-            PartData oneByte = new PartData(id, 0, i, ByteBuffer.wrap(body, i, 1), i == body.length - 1);
-            assertThat(request(slow, oneByte)).isEqualTo(Status.DONE);
-            receiver.pass(ofMillis(900));
+        for (int i = 0; i < 3; i++) {
+            receiver.pass(ofSeconds(5));
             assertThat(upload(CONTENT)).isEqualTo(Status.DONE);
         }
 
+        assertThat(request(slow, partData(id, 0, content))).isEqualTo(Status.DONE);
         assertThat(request(slow, new Complete(id, content.size(), digest(content))))
                 .isEqualTo(Status.DONE);
-    }
-
-    @Test
-    void shouldKeepSilentUploadThatWasActiveAfterOffer() {
-        Peer other = receiver.newPeer(3);
-        String id = offer(5, CONTENT.size()).id();
-        receiver.pass(ofMillis(1));
-        String otherId = ((Accepted) request(other, new Offer(0, 0, 5, 100, false))).id();
-        receiver.pass(ofSeconds(5));
-
-        part(id, 0, CONTENT);
-        assertThat(request(new Complete(id, CONTENT.size(), digest(CONTENT)))).isEqualTo(Status.DONE);
-
-        assertThat(request(other, partData(otherId, 0, DATA))).isEqualTo(Status.DONE);
     }
 
     @Test
@@ -257,8 +308,8 @@ class InboundUploadTest {
     @Test
     void shouldSuspendIdlestUploadWhenSenderExceedsItsTransfers() {
         List<String> ids = new ArrayList<>();
-        for (int index = 0; index <= SnapshotDelivery.MAX_PER_GROUP; index++) {
-            ids.add(offer(index, 100).id());
+        for (int group = 0; group <= SnapshotDelivery.MAX_PER_GROUP; group++) {
+            ids.add(((Accepted) request(new Offer(group, 0, 0, 5, 100, false))).id());
             receiver.pass(ofSeconds(1));
         }
 
@@ -321,7 +372,7 @@ class InboundUploadTest {
     void shouldRejectGroupWhenGroupsAreDisabled() throws IOException {
         configure(config -> config.groups(false));
 
-        assertRejected(request(new Offer(7, 0, 5, 100, false)), RejectionReason.INVALID_UPLOAD);
+        assertRejected(request(new Offer(7, 0, 0, 5, 100, false)), RejectionReason.INVALID_UPLOAD);
         assertThat(upload(CONTENT)).isEqualTo(Status.DONE);
     }
 
@@ -345,7 +396,7 @@ class InboundUploadTest {
     }
 
     private Path pathOf(MemberId sender, long group, long index) {
-        return receiver.directory.pathOf(sender, new Offer(group, 0, index, 0, false));
+        return receiver.directory.pathOf(sender, new Offer(group, 0, 0, index, 0, false));
     }
 
     /** Each file is newer than the previous one. */
@@ -362,7 +413,11 @@ class InboundUploadTest {
     }
 
     private Accepted offer(long index, long length) {
-        return (Accepted) request(new Offer(0, 0, index, length, false));
+        return (Accepted) request(new Offer(0, 0, 0, index, length, false));
+    }
+
+    private UploadResponse offerInTerm(Peer sender, long term, long index, long length) {
+        return request(sender, new Offer(0, term, 0, index, length, false));
     }
 
     private UploadResponse part(String id, long offset, ByteString content) {

@@ -202,7 +202,7 @@ class SnapshotUploadTest {
     /** Writes a partial snapshot file like the one that an interrupted upload would leave behind. */
     private Path writePartialFile(long index, ByteString data) throws IOException {
         Path file = new StagingDirectory(receiver.store)
-                .pathOf(receiver.sender.id(), new UploadRequest.Offer(0, 0, index, 0, false));
+                .pathOf(receiver.sender.id(), new UploadRequest.Offer(0, 0, 0, index, 0, false));
         return Files.write(file, data.toByteArray());
     }
 
@@ -212,7 +212,7 @@ class SnapshotUploadTest {
                 QUOTA, config -> config.maxMessageBytes(1 << 10).queue(16, 256 << 10))) {
             List<UploadResponse> responses = new ArrayList<>();
             for (long group = 1; group <= 65; group++) {
-                small.uploads.handle(small.sender, new UploadRequest.Offer(group, 1, 1, 0, false), responses::add);
+                small.uploads.handle(small.sender, new UploadRequest.Offer(group, 0, 1, 1, 0, false), responses::add);
                 small.pass(Duration.ofMillis(1));
             }
 
@@ -299,7 +299,7 @@ class SnapshotUploadTest {
         receiver.accepted = RaftCallback.ACCEPTED;
         CompletableFuture<Boolean> surplus = sendInGroup(1000);
         List<UploadResponse> responses = new ArrayList<>();
-        receiver.uploads.handle(receiver.sender, new UploadRequest.Offer(1001, 1, 1, 0, false), responses::add);
+        receiver.uploads.handle(receiver.sender, new UploadRequest.Offer(1001, 0, 1, 1, 0, false), responses::add);
         receiver.pass(ofSeconds(2));
         assertThat(surplus).isNotDone();
         assertThat(responses).singleElement().asString().contains("are waiting for the node (limit 128)");
@@ -514,8 +514,8 @@ class SnapshotUploadTest {
 
     @Test
     void shouldAcceptSnapshotWhenAbandonedUploadsFillAllSlots() {
-        for (int index = 10; index < 10 + SnapshotDelivery.MAX_PER_GROUP; index++) {
-            receiver.uploads.handle(receiver.sender, new UploadRequest.Offer(0, 0, index, 0, false), response -> {});
+        for (int group = 10; group < 10 + SnapshotDelivery.MAX_PER_GROUP; group++) {
+            receiver.uploads.handle(receiver.sender, new UploadRequest.Offer(group, 0, 0, 1, 0, false), response -> {});
         }
 
         CompletableFuture<Void> outcome = send(1, data(1, 100));

@@ -68,7 +68,7 @@ class StagedSnapshotTest {
 
     @Test
     void shouldReclaimPartialFileOnlyWhenThatMakesRoom() throws IOException {
-        Path partial = Files.write(directory.pathOf(new MemberId(2), new Offer(0, 1, 1, 0, false)), new byte[100]);
+        Path partial = Files.write(directory.pathOf(new MemberId(2), new Offer(0, 0, 1, 1, 0, false)), new byte[100]);
 
         assertThatThrownBy(() -> staged.create(QUOTA + 1))
                 .hasMessageEndingWith((QUOTA + 1) + " more bytes needed, " + QUOTA + " available");

@@ -19,6 +19,7 @@ import java.util.Random;
 /** The client side of one resumable upload. Closing it cancels the upload. Not thread-safe. */
 final class Upload implements AutoCloseable {
     static final String PATH = "/raft/snapshot/uploads";
+    static final String SENDER_TERM = "X-Rafthttp-Sender-Term";
 
     /** The content size of a part, which is sent as one block. */
     static final int PART = 16_384;
@@ -31,6 +32,7 @@ final class Upload implements AutoCloseable {
     final long term;
 
     private final byte[] data = new byte[2 * PART + 1_000];
+    private long senderTerm;
     private byte[] message = Checks.EMPTY;
     private byte[] content = Checks.EMPTY;
     private String location = "";
@@ -47,8 +49,9 @@ final class Upload implements AutoCloseable {
      * snapshot index 1, which all members have already committed.
      */
     void useMessage(long to, long snapshotTerm) {
+        senderTerm = subject.nextTerm();
         message = RaftMessage.of(MessageType.MsgSnap, subject.ids().peer(), to)
-                .term(subject.nextTerm())
+                .term(senderTerm)
                 .snapshot(
                         1,
                         snapshotTerm,
@@ -70,9 +73,18 @@ final class Upload implements AutoCloseable {
                 .with("X-Rafthttp-Snapshot", term + "-1");
     }
 
+    /** Returns an offer with the optional header that states the term of the MsgSnap. */
+    Request offerWithTerm() {
+        return offer().with(SENDER_TERM, Long.toString(senderTerm));
+    }
+
     /** Sends an upload offer and verifies how many bytes the receiver already has. */
     Response begin(int stored) throws IOException, ProtocolViolationException {
-        Response response = offered(offer());
+        return begin(offer(), stored);
+    }
+
+    Response begin(Request offer, int stored) throws IOException, ProtocolViolationException {
+        Response response = offered(offer);
         Checks.expect(response, 201, "");
         String url = response.headers().field("location");
         if (!url.matches(".*" + PATH + "/[A-Za-z0-9-]{1,64}") || (!location.isEmpty() && url.endsWith(location))) {

@@ -45,6 +45,21 @@ final class Uploads {
                         upload -> Checks.expect(
                                 upload.offered(upload.offer().without("X-Rafthttp-Snapshot")), 400, "invalid upload")),
                 of(
+                        "invalid-sender-term",
+                        offers,
+                        "an offer whose `X-Rafthttp-Sender-Term` exceeds 64 bits",
+                        "400 `invalid upload`",
+                        upload -> Checks.expect(
+                                upload.offered(upload.offer().with(Upload.SENDER_TERM, "18446744073709551616")),
+                                400,
+                                "invalid upload")),
+                of(
+                        "obsolete",
+                        "An upload from an earlier term is suspended and rejected while a later one is incomplete.",
+                        "an offer, an offer from a later term, the first offer again, and again after a cancellation",
+                        "404 `no such upload` for the first ID; 409 `obsolete upload`; " + DELIVERED,
+                        Uploads::obsolete),
+                of(
                         "other-recipient",
                         offers,
                         "an offer with the ID of another member in `X-Raft-To`",
@@ -217,6 +232,17 @@ final class Uploads {
         upload.begin(PART);
         Checks.expect(upload.subject.exchange(late, upload.body(PART)), 404, "no such upload");
         upload.finishFrom(PART);
+    }
+
+    private static void obsolete(Upload upload) throws IOException, ProtocolViolationException, InterruptedException {
+        upload.begin(upload.offerWithTerm(), 0);
+        try (Upload later = new Upload(upload.subject)) {
+            later.begin(later.offerWithTerm(), 0);
+            Checks.expect(upload.send(0), 404, "no such upload");
+            Checks.expect(upload.offered(upload.offerWithTerm()), 409, "obsolete upload");
+        }
+        upload.begin(upload.offerWithTerm(), 0);
+        upload.finishFrom(0);
     }
 
     private static void damaged(Upload upload) throws IOException, ProtocolViolationException, InterruptedException {
