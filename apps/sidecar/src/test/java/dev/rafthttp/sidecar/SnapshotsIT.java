@@ -444,13 +444,30 @@ class SnapshotsIT extends SidecarPair {
         // Repeated, because a busy machine may let the pause pass.
         await().untilAsserted(() -> {
             assertThat(result(large)).contains("507");
+            deliver(new Envelope(Sidecars.B, 8, SMALL.message()));
             assertThat(isStored(new Envelope(Sidecars.B, 7, BARE.message()))).isFalse();
         });
 
-        NodeSocket ofOtherGroup = sender().sendSnapshot(new Envelope(Sidecars.B, 8, SMALL.message()));
-        assertThat(receiver().nextSnapshot().group()).isEqualTo(8);
-        assertThat(TestNode.result(ofOtherGroup)).isEmpty();
         assertThat(firstPeerOf(nodeA).get("activeSince").getAsString()).isEqualTo(activeSince);
+    }
+
+    @Test
+    void shouldEndPauseWhenPeerAcceptsSnapshotOfSimilarSize() throws Exception {
+        b(Sidecars.withQuota(optionsOfB(), LIMIT_BYTES));
+        a();
+        awaitStreams();
+        assertThat(result(new Envelope(Sidecars.B, 7, Sidecars.snapshot(LIMIT_BYTES + 1))))
+                .contains("507");
+
+        deliver(new Envelope(Sidecars.B, 8, Sidecars.snapshot(LIMIT_BYTES * 3 / 4)));
+
+        assertThat(isStored(new Envelope(Sidecars.B, 7, BARE.message()))).isTrue();
+    }
+
+    private void deliver(Envelope snapshot) throws Exception {
+        NodeSocket transfer = sender().sendSnapshot(snapshot);
+        assertThat(receiver().nextSnapshot().group()).isEqualTo(snapshot.group());
+        assertThat(TestNode.result(transfer)).isEmpty();
     }
 
     /** Returns whether the sidecar asks for a snapshot's data, and then cancels the transfer. */

@@ -15,16 +15,21 @@ public sealed interface InternalEvent {
      */
     record DroppedByPeer(long group) implements InternalEvent {}
 
-    /** The peer accepted a message that was posted, or uploaded with a snapshot. */
-    record Posted(Envelope envelope) implements InternalEvent {}
+    /**
+     * The peer accepted a message that was posted, or uploaded with a snapshot.
+     *
+     * @param dataBytes the size of the snapshot data that was sent beside the message, or 0
+     */
+    record Posted(Envelope envelope, long dataBytes) implements InternalEvent {}
 
     /**
      * A post or snapshot upload failed.
      *
+     * @param dataBytes as in {@link Posted}
      * @param responded whether the peer or a proxy responded
      * @param inDoubt whether the message is {@link PeerEvent.InDoubt} rather than {@link PeerEvent.Dropped}
      */
-    record PostFailed(Envelope envelope, Throwable cause, boolean responded, boolean inDoubt)
+    record PostFailed(Envelope envelope, long dataBytes, Throwable cause, boolean responded, boolean inDoubt)
             implements InternalEvent {}
 
     /** The peer announced its version in a stream request or response. */

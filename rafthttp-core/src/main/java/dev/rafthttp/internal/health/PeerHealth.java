@@ -3,6 +3,7 @@ package dev.rafthttp.internal.health;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Direction;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.internal.config.TransportConfig;
@@ -102,15 +103,18 @@ public final class PeerHealth implements InternalListener {
 
     @Override
     public void onEvent(InternalEvent event) {
-        if (event instanceof InternalEvent.Posted) {
+        if (event instanceof InternalEvent.Posted post) {
             failedAttempt = null;
+            if (post.envelope().message().getType() == MessageType.MsgSnap) {
+                shortage.recordAccepted(sizeOf(post.envelope(), post.dataBytes()));
+            }
             updateActive(active -> true);
         } else if (event instanceof InternalEvent.PostFailed post) {
             // A snapshot also fails for local reasons, so its sender decides whether the peer was unreachable.
             if (post.envelope().message().getType() != MessageType.MsgSnap) {
                 attemptFailed(post.cause());
             } else if (post.cause().getCause() instanceof RejectionResponse response && response.isOutOfSpace()) {
-                shortage.record(post.envelope().group(), response);
+                shortage.recordRejected(post.envelope().group(), sizeOf(post.envelope(), post.dataBytes()), response);
             }
             updateActive(active -> active && !streams.isEmpty());
         } else if (event instanceof InternalEvent.Unresponsive) {
@@ -119,6 +123,10 @@ public final class PeerHealth implements InternalListener {
             failedAttempt = null;
             updateActive(active -> active || !streams.isEmpty());
         }
+    }
+
+    private static long sizeOf(Envelope snapshot, long dataBytes) {
+        return snapshot.message().getSerializedSize() + dataBytes;
     }
 
     private void trackAttempts(PeerEvent event) {

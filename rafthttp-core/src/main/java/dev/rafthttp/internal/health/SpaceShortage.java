@@ -24,16 +24,24 @@ final class SpaceShortage {
     /** By group, oldest first. */
     @GuardedBy("this") private final Map<Long, Rejection> rejections = new LinkedHashMap<>();
 
-    private record Rejection(long nanos, RejectionResponse response) {}
+    private record Rejection(long nanos, long bytes, RejectionResponse response) {}
 
     SpaceShortage(Clock clock) {
         this.clock = clock;
     }
 
-    synchronized void record(long group, RejectionResponse response) {
+    synchronized void recordRejected(long group, long bytes, RejectionResponse response) {
         removeExpired();
         rejections.remove(group);
-        rejections.put(group, new Rejection(clock.nanoTime(), response));
+        rejections.put(group, new Rejection(clock.nanoTime(), bytes, response));
+    }
+
+    /**
+     * Ends the pauses of the snapshots that may fit now, because the peer had room for a similar one. Much larger
+     * ones stay paused, or a snapshot that never fits would be written again after each small one.
+     */
+    synchronized void recordAccepted(long bytes) {
+        rejections.values().removeIf(rejected -> rejected.bytes <= 2 * bytes);
     }
 
     /** Returns the error for a group's next snapshot, with the peer's response as its cause, until the pause is over. */

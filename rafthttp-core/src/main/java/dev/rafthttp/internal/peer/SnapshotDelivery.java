@@ -58,6 +58,7 @@ public final class SnapshotDelivery {
     private final MemoryBudget memory;
     private final AtomicLong bufferBytes = new AtomicLong();
     private volatile URI url;
+    private volatile long dataBytes;
 
     /**
      * Begins tracking a snapshot that the caller is about to transfer.
@@ -125,6 +126,12 @@ public final class SnapshotDelivery {
 
     public SnapshotMeter meter() {
         return meter;
+    }
+
+    /** Sets the size of the data that accompanies the message. */
+    public void setDataBytes(long size) {
+        dataBytes = size;
+        meter.setTotal(size + message.getSerializedSize() + Long.BYTES);
     }
 
     /**
@@ -204,17 +211,17 @@ public final class SnapshotDelivery {
 
     /** Records that the peer has stored the data and its Raft node has accepted the message. */
     public void delivered() {
-        end(true, pending -> pending.add(new InternalEvent.Posted(envelope)));
+        end(true, pending -> pending.add(new InternalEvent.Posted(envelope, dataBytes)));
     }
 
     /** Records an error response from the peer or a proxy. */
     public void rejected(RaftTransportException cause) {
-        end(false, pending -> pending.postRejected(envelope, cause));
+        end(false, pending -> pending.postRejected(envelope, dataBytes, cause));
     }
 
     /** Records that the transfer failed without a response. If {@link #begun} was not called, nothing was written. */
     public void failed(RaftTransportException cause) {
-        end(false, pending -> pending.postFailed(envelope, begun.get(), cause));
+        end(false, pending -> pending.postFailed(envelope, dataBytes, begun.get(), cause));
     }
 
     /**

@@ -216,7 +216,7 @@ public final class SnapshotSender {
                             "failed to send snapshot" + LogText.ofGroup(delivery.group()) + " to peer " + peer.id()
                                     + ": " + cause.getMessage(),
                             cause)));
-            delivery.meter().setTotal(data.size() + message.getSerializedSize() + Long.BYTES);
+            delivery.setDataBytes(data.size());
         }
 
         long group() {

@@ -75,15 +75,15 @@ class PeerHealthTest {
 
     @Test
     void shouldResetActivationTimeAfterFailedPost() {
-        events.emit(new InternalEvent.Posted(message));
+        events.emit(new InternalEvent.Posted(message, 0));
         PendingEvents pending = new PendingEvents(events);
-        pending.postFailed(message, false, new IOException("refused"));
+        pending.postFailed(message, 0, false, new IOException("refused"));
         pending.emit();
         clock.advance(Duration.ofSeconds(1));
         Instant again = clock.now();
-        events.emit(new InternalEvent.Posted(message));
+        events.emit(new InternalEvent.Posted(message, 0));
         clock.advance(Duration.ofSeconds(1));
-        events.emit(new InternalEvent.Posted(message));
+        events.emit(new InternalEvent.Posted(message, 0));
 
         assertThat(events.health().activeSince()).contains(again);
     }
@@ -93,7 +93,7 @@ class PeerHealthTest {
         attach();
 
         PendingEvents pending = new PendingEvents(events);
-        pending.postFailed(message, false, new IOException("refused"));
+        pending.postFailed(message, 0, false, new IOException("refused"));
         pending.emit();
 
         assertThat(events.health().activeSince()).isPresent();
@@ -109,12 +109,7 @@ class PeerHealthTest {
     })
     void shouldRefuseOnlyGroupsSnapshotsForFiveSecondsWhenPeerIsFull(int status, String text, boolean isFull) {
         attach();
-        var response = new RejectionResponse(status, Map.of(Protocol.CLUSTER_ID, List.of("cafe")), text + "\n");
-        PendingEvents pending = new PendingEvents(events);
-        pending.postRejected(
-                new Envelope(events.peer(), 7, TestMessages.snapshot(1)),
-                new PeerUnreachableException("rejected", response));
-        pending.emit();
+        rejectSnapshot(7, 0, status, text);
 
         clock.advance(Duration.ofMillis(4_999));
         assertThat(events.health()
@@ -130,10 +125,46 @@ class PeerHealthTest {
         assertThat(events.health().snapshotRefusal(7)).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"1000000, false", "500000, false", "499000, true", "0, true"})
+    void shouldEndPauseWhenPeerAcceptsSnapshotOfAtLeastHalfTheSize(long acceptedBytes, boolean isPaused) {
+        rejectSnapshot(7, 1_000_000, 507, "not enough space for the snapshot");
+
+        events.emit(new InternalEvent.Posted(snapshot(8), acceptedBytes));
+
+        assertThat(events.health().snapshotRefusal(7).isPresent()).isEqualTo(isPaused);
+    }
+
+    @Test
+    void shouldAllowOneAttemptInFiveSecondsWhenOnlySmallSnapshotsFit() {
+        int attempts = 0;
+        for (int tick = 0; tick < 200; tick++) {
+            if (events.health().snapshotRefusal(7).isEmpty()) {
+                attempts++;
+                rejectSnapshot(7, 1 << 30, 507, "not enough space for the snapshot");
+            }
+            events.emit(new InternalEvent.Posted(snapshot(8), 1 << 20));
+            clock.advance(Duration.ofMillis(100));
+        }
+
+        assertThat(attempts).isEqualTo(4);
+    }
+
+    private Envelope snapshot(long group) {
+        return new Envelope(events.peer(), group, TestMessages.snapshot(1));
+    }
+
+    private void rejectSnapshot(long group, long dataBytes, int status, String text) {
+        var response = new RejectionResponse(status, Map.of(Protocol.CLUSTER_ID, List.of("cafe")), text + "\n");
+        PendingEvents pending = new PendingEvents(events);
+        pending.postRejected(snapshot(group), dataBytes, new PeerUnreachableException("rejected", response));
+        pending.emit();
+    }
+
     /** Nothing would mark such a peer as inactive while its post is silent. */
     @Test
     void shouldNotKnowPeerAliveWhenOnlyPostsHaveReachedIt() {
-        events.emit(new InternalEvent.Posted(message));
+        events.emit(new InternalEvent.Posted(message, 0));
         assertThat(events.health().isKnownAlive()).isFalse();
 
         attach();
@@ -145,7 +176,7 @@ class PeerHealthTest {
         attach();
         events.health().close();
 
-        events.emit(new InternalEvent.Posted(message));
+        events.emit(new InternalEvent.Posted(message, 0));
         attach();
 
         assertThat(events.health().activeSince()).isEmpty();

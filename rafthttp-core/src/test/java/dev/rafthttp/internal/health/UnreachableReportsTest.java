@@ -35,7 +35,7 @@ class UnreachableReportsTest {
     @Test
     void shouldReportOnceWhenOnePostFails() {
         PendingEvents pending = new PendingEvents(events);
-        pending.postFailed(Envelope.of(TestMessages.heartbeat(1)), false, new PeerUnreachableException("refused"));
+        pending.postFailed(Envelope.of(TestMessages.heartbeat(1)), 0, false, new PeerUnreachableException("refused"));
         pending.emit();
         advance(Duration.ofSeconds(10));
 

@@ -43,10 +43,10 @@ public final class PendingEvents {
     }
 
     /** Adds an error response to a post or upload. The message is dropped only if the peer itself rejected it. */
-    public void postRejected(Envelope envelope, RaftTransportException cause) {
+    public void postRejected(Envelope envelope, long dataBytes, RaftTransportException cause) {
         boolean inDoubt = cause.getCause() instanceof RejectionResponse response && !response.isDefinite();
         addLoss(
-                new InternalEvent.PostFailed(envelope, cause, true, inDoubt),
+                new InternalEvent.PostFailed(envelope, dataBytes, cause, true, inDoubt),
                 cause instanceof FrameTooLargeException ? DropReason.TOO_LARGE : DropReason.REJECTED);
     }
 
@@ -55,8 +55,8 @@ public final class PendingEvents {
      *
      * @param begun whether the message may have been partly written
      */
-    public void postFailed(Envelope envelope, boolean begun, Throwable cause) {
-        addLoss(new InternalEvent.PostFailed(envelope, cause, false, begun), DropReason.UNREACHABLE);
+    public void postFailed(Envelope envelope, long dataBytes, boolean begun, Throwable cause) {
+        addLoss(new InternalEvent.PostFailed(envelope, dataBytes, cause, false, begun), DropReason.UNREACHABLE);
     }
 
     private void addLoss(InternalEvent.PostFailed post, DropReason reason) {

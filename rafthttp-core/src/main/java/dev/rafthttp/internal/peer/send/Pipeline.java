@@ -181,14 +181,14 @@ public final class Pipeline {
 
         @Override
         public void delivered() {
-            end(() -> pending.add(new InternalEvent.Posted(envelope)));
+            end(() -> pending.add(new InternalEvent.Posted(envelope, 0)));
         }
 
         @Override
         public void rejected(RaftTransportException cause) {
             end(() -> {
                 urls.unreachable(url);
-                pending.postRejected(envelope, cause);
+                pending.postRejected(envelope, 0, cause);
                 if (cause.getCause() instanceof RejectionResponse response
                         && RejectionReason.meansUnavailable(response.status())) {
                     dropQueued();
@@ -200,7 +200,7 @@ public final class Pipeline {
         public void failed(Throwable cause) {
             end(() -> {
                 urls.unreachable(url);
-                pending.postFailed(envelope, begun, cause);
+                pending.postFailed(envelope, 0, begun, cause);
                 dropQueued();
             });
         }
