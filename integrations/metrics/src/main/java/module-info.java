@@ -1,7 +1,7 @@
 /** The transport's metrics for Prometheus and Micrometer. */
 module dev.rafthttp.metrics {
     requires transitive dev.rafthttp.core;
-    requires transitive io.prometheus.metrics.model;
+    requires static io.prometheus.metrics.model;
     requires static micrometer.core;
     requires static com.google.errorprone.annotations;
 

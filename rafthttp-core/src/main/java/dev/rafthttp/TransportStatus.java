@@ -32,8 +32,9 @@ public record TransportStatus(
      * @param limitBytes the size of the budget
      * @param maxMessageBytes the transport's message size limit
      * @param pressure how long the budget has been under memory pressure, or zero if there is no pressure
+     * @param shared whether this is the default budget, which the transports in the JVM share
      */
-    public record Memory(long usedBytes, long limitBytes, int maxMessageBytes, Duration pressure) {}
+    public record Memory(long usedBytes, long limitBytes, int maxMessageBytes, Duration pressure, boolean shared) {}
 
     /**
      * Describes how this member first learned that it was removed from the cluster.

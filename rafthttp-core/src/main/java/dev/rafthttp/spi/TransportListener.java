@@ -1,6 +1,8 @@
 package dev.rafthttp.spi;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.TransportStatus;
+import java.util.function.Supplier;
 
 /**
  * Creates a {@link PeerListener} for each peer of a transport. Implementations must be thread-safe and fast. Their
@@ -10,6 +12,17 @@ import dev.rafthttp.MemberId;
 public interface TransportListener {
     /** A listener that ignores all events. */
     TransportListener NONE = id -> PeerListener.NONE;
+
+    /**
+     * Called once when the transport starts, on the thread that starts it. Use it to observe what belongs to no peer,
+     * such as the memory budget and the certificates.
+     *
+     * @param status returns the transport's current status. Thread-safe, and does not block
+     * @return an action that runs once when the transport has closed, or has failed to start
+     */
+    default Runnable onStart(Supplier<TransportStatus> status) {
+        return () -> {};
+    }
 
     /**
      * Returns the listener for a peer or remote. Called when the member is added. If the member turns out to be known

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
@@ -50,6 +51,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     private final MemberAddresses memberAddresses;
     private final RaftHttpServer server;
     private final UsageWarnings usage;
+    private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
     /** Empty in the sidecar and the relay, which have their own queues and diagnoses. */
     private final Optional<CallbackChain> callbacks;
@@ -81,6 +83,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     public void start() {
         runtime.start();
         usage.onStart();
+        closed.thenRun(runtime.environment().listeners().onStart(manager::status));
         try {
             server.bind();
             manager.listeningOn(server.boundUrls());
@@ -144,6 +147,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
         checks.cancel();
         uploads.ifPresent(Uploads::close);
         runtime.close();
+        closed.complete(null);
         if (!isMounted) {
             // Requests in the application's server outlive the transport, and release their memory when they end.
             runtime.environment().memory().ledger().assertSettled();

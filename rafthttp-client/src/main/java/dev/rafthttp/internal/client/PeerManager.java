@@ -259,7 +259,11 @@ public final class PeerManager {
         List<PeerStatus> statuses = peers.all().stream().map(Peer::status).toList();
         MemoryBudget budget = config.memory();
         var memory = new TransportStatus.Memory(
-                budget.usedBytes(), budget.maxBytes(), config.maxMessageBytes(), budget.pressure());
+                budget.usedBytes(),
+                budget.maxBytes(),
+                config.maxMessageBytes(),
+                budget.pressure(),
+                budget.isOfProcess());
         return new TransportStatus(
                 config.memberId(),
                 config.clusterId(),

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.events;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.TransportStatus;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.RateLimitedLogger;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Combines a transport's listeners into one, and isolates the transport from their exceptions. Thread-safe. */
 public final class Listeners implements TransportListener {
@@ -25,6 +27,15 @@ public final class Listeners implements TransportListener {
     }
 
     @Override
+    public Runnable onStart(Supplier<TransportStatus> status) {
+        List<Runnable> onClose = new ArrayList<>();
+        for (TransportListener each : all) {
+            isolate(() -> onClose.add(Objects.requireNonNull(each.onStart(status), "onStart returned null")));
+        }
+        return () -> onClose.forEach(this::isolate);
+    }
+
+    @Override
     public InternalListener forPeer(MemberId id) {
         return new Combined(each -> each.forPeer(id));
     }
@@ -32,6 +43,17 @@ public final class Listeners implements TransportListener {
     @Override
     public PeerListener forUnknown(MemberId id) {
         return new Combined(each -> each.forUnknown(id));
+    }
+
+    private void isolate(Runnable call) {
+        boolean wasInterrupted = Interrupts.isSet();
+        try {
+            call.run();
+        } catch (RuntimeException | Error e) {
+            failed(e);
+        } finally {
+            Interrupts.restore(wasInterrupted);
+        }
     }
 
     private void failed(Throwable failure) {
@@ -45,14 +67,7 @@ public final class Listeners implements TransportListener {
         Combined(Function<TransportListener, PeerListener> factory) {
             List<PeerListener> found = new ArrayList<>();
             for (TransportListener each : all) {
-                boolean wasInterrupted = Interrupts.isSet();
-                try {
-                    found.add(Objects.requireNonNull(factory.apply(each), "the peer's listener is null"));
-                } catch (RuntimeException | Error e) {
-                    failed(e);
-                } finally {
-                    Interrupts.restore(wasInterrupted);
-                }
+                isolate(() -> found.add(Objects.requireNonNull(factory.apply(each), "the peer's listener is null")));
             }
             listeners = found.toArray(PeerListener[]::new);
         }

@@ -179,6 +179,12 @@ public final class MemoryBudget {
         return PROCESS;
     }
 
+    /** Returns whether this is {@link #ofProcess} or a view of it. */
+    @SuppressWarnings("ReferenceEquality") // Views share the counter.
+    public boolean isOfProcess() {
+        return usedBytes == PROCESS.usedBytes;
+    }
+
     /** Returns a budget that is never exhausted, for tools that bound their own memory. */
     public static MemoryBudget unlimited() {
         return new MemoryBudget(1L << 60);

@@ -1,11 +1,10 @@
 package dev.rafthttp.metrics.export;
 
-import static io.prometheus.metrics.model.registry.MetricType.COUNTER;
-import static io.prometheus.metrics.model.registry.MetricType.GAUGE;
-import static io.prometheus.metrics.model.registry.MetricType.HISTOGRAM;
-import static io.prometheus.metrics.model.registry.MetricType.UNKNOWN;
+import static dev.rafthttp.metrics.export.Metric.Type.COUNTER;
+import static dev.rafthttp.metrics.export.Metric.Type.GAUGE;
+import static dev.rafthttp.metrics.export.Metric.Type.HISTOGRAM;
+import static dev.rafthttp.metrics.export.Metric.Type.UNTYPED;
 
-import io.prometheus.metrics.model.registry.MetricType;
 import java.util.List;
 
 /**
@@ -46,11 +45,11 @@ enum Metric {
             "etcd_network_peer_round_trip_time_seconds",
             Labels.TO,
             "Round-trip time of peer health probes, in seconds"),
-    SNAPSHOTS_SENT(UNKNOWN, "etcd_network_snapshot_send_success", Labels.TO, "Number of snapshots sent"),
+    SNAPSHOTS_SENT(UNTYPED, "etcd_network_snapshot_send_success", Labels.TO, "Number of snapshots sent"),
     SNAPSHOT_SEND_FAILURES(
-            UNKNOWN, "etcd_network_snapshot_send_failures", Labels.TO, "Number of snapshots that could not be sent"),
+            UNTYPED, "etcd_network_snapshot_send_failures", Labels.TO, "Number of snapshots that could not be sent"),
     SNAPSHOTS_SENDING(
-            UNKNOWN,
+            UNTYPED,
             "etcd_network_snapshot_send_inflights_total",
             Labels.TO,
             "Number of snapshots currently being sent"),
@@ -59,14 +58,14 @@ enum Metric {
             "etcd_network_snapshot_send_total_duration_seconds",
             Labels.TO,
             "Time taken to send a snapshot, in seconds"),
-    SNAPSHOTS_RECEIVED(UNKNOWN, "etcd_network_snapshot_receive_success", Labels.FROM, "Number of snapshots received"),
+    SNAPSHOTS_RECEIVED(UNTYPED, "etcd_network_snapshot_receive_success", Labels.FROM, "Number of snapshots received"),
     SNAPSHOT_RECEIVE_FAILURES(
-            UNKNOWN,
+            UNTYPED,
             "etcd_network_snapshot_receive_failures",
             Labels.FROM,
             "Number of snapshots that could not be received"),
     SNAPSHOTS_RECEIVING(
-            UNKNOWN,
+            UNTYPED,
             "etcd_network_snapshot_receive_inflights_total",
             Labels.FROM,
             "Number of snapshots currently being received"),
@@ -162,9 +161,20 @@ enum Metric {
             COUNTER,
             "rafthttp_snapshot_retries_total",
             Labels.RETRY,
-            "Number of snapshot transfers that were interrupted and resumed");
+            "Number of snapshot transfers that were interrupted and resumed"),
+    CERTIFICATE_EXPIRY(
+            GAUGE,
+            "rafthttp_certificate_expiry_timestamp_seconds",
+            Labels.FILE,
+            "Unix time of the earliest expiry among the certificate in the file and its issuers"),
+    MEMORY_USED(
+            GAUGE,
+            "rafthttp_memory_used_bytes",
+            Labels.NONE,
+            "Memory used by queued and in-flight messages and their buffers"),
+    MEMORY_LIMIT(GAUGE, "rafthttp_memory_limit_bytes", Labels.NONE, "Size of the memory budget");
 
-    final MetricType type;
+    final Type type;
 
     /** The exported name, including all suffixes. */
     final String fullName;
@@ -172,26 +182,36 @@ enum Metric {
     final String help;
     private final Labels labels;
 
+    enum Type {
+        COUNTER,
+        GAUGE,
+        HISTOGRAM,
+        UNTYPED
+    }
+
     private enum Labels {
-        LOCAL_REMOTE("Local,Remote"),
+        NONE,
+        FILE("file"),
+        LOCAL_REMOTE("Local", "Remote"),
         TO("To"),
         FROM("From"),
         LOCAL("local"),
-        PEER("local,peer"),
-        LANE("local,peer,lane"),
-        TYPE("local,peer,lane,type"),
-        DROP("local,peer,direction,lane,type,reason"),
-        DIRECTION("local,peer,direction"),
-        RETRY("local,peer,direction,reason");
+        PEER("local", "peer"),
+        LANE("local", "peer", "lane"),
+        TYPE("local", "peer", "lane", "type"),
+        DROP("local", "peer", "direction", "lane", "type", "reason"),
+        DIRECTION("local", "peer", "direction"),
+        RETRY("local", "peer", "direction", "reason");
 
-        private final String names;
+        @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable.
+        private final List<String> names;
 
-        Labels(String names) {
-            this.names = names;
+        Labels(String... names) {
+            this.names = List.of(names);
         }
     }
 
-    Metric(MetricType type, String fullName, Labels labels, String help) {
+    Metric(Type type, String fullName, Labels labels, String help) {
         this.type = type;
         this.fullName = fullName;
         this.labels = labels;
@@ -199,7 +219,7 @@ enum Metric {
     }
 
     List<String> labelNames() {
-        return List.of(labels.names.split(",", -1));
+        return labels.names;
     }
 
     /** Returns the metric name without the given suffix, which the metrics library appends. */

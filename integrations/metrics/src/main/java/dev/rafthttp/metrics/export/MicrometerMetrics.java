@@ -1,5 +1,6 @@
 package dev.rafthttp.metrics.export;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.spi.TransportListener;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -8,9 +9,11 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
+import java.lang.ref.WeakReference;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -22,16 +25,28 @@ import java.util.stream.IntStream;
  */
 @SuppressWarnings("exports") // Micrometer is optional, so users of this class must require it themselves.
 public final class MicrometerMetrics {
+    /**
+     * Lets the transports of a registry share the series that do not name a transport. The values are weak because they
+     * refer to their registries. The listeners keep them alive.
+     */
+    @GuardedBy("MicrometerMetrics.class") private static final Map<MeterRegistry, WeakReference<ProcessMeters>> BY_REGISTRY = new WeakHashMap<>();
+
     private MicrometerMetrics() {}
 
     /**
-     * Returns a listener that publishes one transport's metrics; pass it to the transport's builder. Use a separate
-     * registry for each transport, because etcd's labels do not distinguish transports.
+     * Returns a listener that publishes one transport's metrics; pass it to the transport's builder. Several transports
+     * may use the same registry. Thread-safe.
      *
      * @param local the transport's local member
      */
-    public static TransportListener in(MeterRegistry registry, MemberId local) {
-        return new TransportMeters(local, new SeriesTable(new Meters(registry)));
+    public static synchronized TransportListener in(MeterRegistry registry, MemberId local) {
+        WeakReference<ProcessMeters> known = BY_REGISTRY.get(registry);
+        ProcessMeters process = known == null ? null : known.get();
+        if (process == null) {
+            process = new ProcessMeters(new SeriesTable(new Meters(registry)));
+            BY_REGISTRY.put(registry, new WeakReference<>(process));
+        }
+        return new TransportMeters(local, process);
     }
 
     /** Registers one meter per series. Its state is guarded by the {@code SeriesTable} lock. */
@@ -80,7 +95,7 @@ public final class MicrometerMetrics {
                             .tags(tags)
                             .description(metric.help)
                             .register(registry);
-                default ->
+                case GAUGE, UNTYPED ->
                     Gauge.builder(metric.fullName, () -> value.get().value())
                             .tags(tags)
                             .description(metric.help)

@@ -19,7 +19,6 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
@@ -37,7 +36,6 @@ final class PeerMeters implements PeerListener {
     private final MemberId local;
     private final MemberId peer;
     private final SeriesTable table;
-    private final IntConsumer peerCount;
     private final Map<Series, LongAdder> counters = new ConcurrentHashMap<>();
     private final Map<Lane, Histogram> roundTrips = new EnumMap<>(Lane.class);
     private final Histogram snapshotsSent = Histogram.ofSnapshots();
@@ -53,15 +51,10 @@ final class PeerMeters implements PeerListener {
     private final LongAdder allSentBytes;
     private final LongAdder allReceivedBytes;
 
-    /**
-     * @param peerCount receives the change in the number of peers: 1 when this peer's series are published, and -1 when
-     *     they are removed
-     */
-    PeerMeters(MemberId local, MemberId peer, SeriesTable table, IntConsumer peerCount) {
+    PeerMeters(MemberId local, MemberId peer, SeriesTable table) {
         this.local = local;
         this.peer = peer;
         this.table = table;
-        this.peerCount = peerCount;
         allSentBytes = counter(Metric.PEER_SENT_BYTES, peer);
         allReceivedBytes = counter(Metric.PEER_RECEIVED_BYTES, peer);
         for (Lane lane : Lane.values()) {
@@ -229,7 +222,6 @@ final class PeerMeters implements PeerListener {
         if (publish != published) {
             published = publish;
             sources.forEach(publish ? table::add : table::remove);
-            peerCount.accept(publish ? 1 : -1);
         }
     }
 

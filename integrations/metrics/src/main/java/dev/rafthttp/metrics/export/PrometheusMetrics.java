@@ -2,7 +2,6 @@ package dev.rafthttp.metrics.export;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.spi.TransportListener;
-import io.prometheus.metrics.model.registry.MetricType;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;
@@ -13,27 +12,32 @@ import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapsho
 import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
 import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
-import io.prometheus.metrics.model.snapshots.MetricFamilyDescriptor;
 import io.prometheus.metrics.model.snapshots.MetricMetadata;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import io.prometheus.metrics.model.snapshots.PrometheusNaming;
 import io.prometheus.metrics.model.snapshots.UnknownSnapshot;
 import io.prometheus.metrics.model.snapshots.UnknownSnapshot.UnknownDataPointSnapshot;
+import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * Exports the transport metrics listed in docs/reference/metrics.md to Prometheus. Thread-safe.
  *
- * <p>A peer's time series are removed when the peer is removed. A transport's time series are removed when its last
- * peer is removed.
+ * <p>A peer's time series are removed when the peer is removed, and a transport's when it is closed.
  */
+// The application selects the client's version. Use only what 1.3 has, which excludes MetricType and the descriptors.
+@SuppressWarnings("exports") // The client is optional, so users of this class must require it themselves.
 public final class PrometheusMetrics implements MultiCollector {
     private final SeriesTable table = new SeriesTable(new SeriesTable.Listener() {});
+    private final ProcessMeters process = new ProcessMeters(table);
 
     /** Creates an unregistered collector. */
     public PrometheusMetrics() {}
@@ -42,10 +46,17 @@ public final class PrometheusMetrics implements MultiCollector {
      * Creates and registers a collector. A registry can contain only one such collector, so transports that use the
      * same registry must share the collector.
      *
-     * @throws IllegalArgumentException if the metrics are already registered
+     * @throws IllegalArgumentException if the registry already has one of these metrics
      */
     public static PrometheusMetrics in(PrometheusRegistry registry) {
         PrometheusMetrics metrics = new PrometheusMetrics();
+        // Depending on its version, the registry would notice a duplicate only by failing every scrape.
+        MetricSnapshots duplicates = registry.scrape(metrics.getPrometheusNames()::contains);
+        if (duplicates.size() > 0) {
+            throw new IllegalArgumentException("cannot register a duplicate of the metric "
+                    + duplicates.get(0).getMetadata().getName()
+                    + "; call PrometheusMetrics.in once for each registry, and share the result");
+        }
         registry.register(metrics);
         return metrics;
     }
@@ -56,7 +67,17 @@ public final class PrometheusMetrics implements MultiCollector {
      * @param local the transport's local member
      */
     public TransportListener of(MemberId local) {
-        return new TransportMeters(local, table);
+        return new TransportMeters(local, process);
+    }
+
+    /**
+     * Also exports the expiry of certificates that no transport uses, such as those of an HTTP API.
+     *
+     * @param expiry returns the current expiry of each file, without blocking. Called during scrapes. The set of files
+     *     must not change
+     */
+    public void addCertificates(Supplier<Map<Path, Instant>> expiry) {
+        process.addCertificates(expiry);
     }
 
     @Override
@@ -69,7 +90,7 @@ public final class PrometheusMetrics implements MultiCollector {
 
     private MetricSnapshot snapshot(Metric metric, List<Series> series) {
         MetricMetadata metadata = metadata(metric);
-        return switch (metric.type) {
+        return switch (typeOf(metric)) {
             case COUNTER ->
                 new CounterSnapshot(
                         metadata,
@@ -79,7 +100,7 @@ public final class PrometheusMetrics implements MultiCollector {
                         metadata,
                         points(series, (labels, now) -> new GaugeDataPointSnapshot(now.value(), labels, null)));
             case HISTOGRAM -> new HistogramSnapshot(metadata, points(series, PrometheusMetrics::histogram));
-            default ->
+            case UNTYPED ->
                 new UnknownSnapshot(
                         metadata,
                         points(series, (labels, now) -> new UnknownDataPointSnapshot(now.value(), labels, null)));
@@ -88,15 +109,15 @@ public final class PrometheusMetrics implements MultiCollector {
 
     private <T> List<T> points(List<Series> all, BiFunction<Labels, Reading, T> point) {
         return all.stream()
-                .map(series ->
-                        point.apply(Labels.of(series.metric().labelNames(), series.labels()), table.read(series)))
+                .flatMap(series -> table
+                        .read(series)
+                        .map(now -> point.apply(Labels.of(series.metric().labelNames(), series.labels()), now))
+                        .stream())
                 .toList();
     }
 
     private static HistogramDataPointSnapshot histogram(Labels labels, Reading reading) {
         Map<Double, Long> buckets = new TreeMap<>(reading.buckets());
-        // A histogram needs the +Inf bucket, which is missing if the series was removed concurrently.
-        buckets.putIfAbsent(Double.POSITIVE_INFINITY, 0L);
         return HistogramDataPointSnapshot.builder()
                 .labels(labels)
                 .classicHistogramBuckets(
@@ -105,15 +126,21 @@ public final class PrometheusMetrics implements MultiCollector {
                 .build();
     }
 
+    /** Older clients allow the suffix {@code _total} only for a counter. The name matters more than the type. */
+    private static Metric.Type typeOf(Metric metric) {
+        return PrometheusNaming.isValidMetricName(metric.fullName) ? metric.type : Metric.Type.COUNTER;
+    }
+
     private static MetricMetadata metadata(Metric metric) {
-        String name = metric.type == MetricType.COUNTER ? metric.nameWithout("_total") : metric.fullName;
+        String name = typeOf(metric) == Metric.Type.COUNTER ? metric.nameWithout("_total") : metric.fullName;
         return new MetricMetadata(name, metric.help);
     }
 
     @Override
-    public List<MetricFamilyDescriptor> getMetricFamilyDescriptors() {
+    @SuppressWarnings("deprecation") // Its replacement is not in all supported versions.
+    public List<String> getPrometheusNames() {
         return Stream.of(Metric.values())
-                .map(metric -> MetricFamilyDescriptor.of(metric.type, metadata(metric), metric.labelNames()))
+                .map(metric -> metadata(metric).getPrometheusName())
                 .toList();
     }
 }

@@ -2,6 +2,7 @@ package dev.rafthttp.metrics.export;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -23,6 +24,7 @@ final class SeriesTable {
      * while holding the table's lock.
      */
     interface Listener {
+        /** The value is NaN once the series has been removed. */
         default void added(Series series, Supplier<Reading> value) {}
 
         default void removed(Series series) {}
@@ -36,7 +38,7 @@ final class SeriesTable {
         List<Supplier<Reading>> all = sources.computeIfAbsent(series, any -> new CopyOnWriteArrayList<>());
         all.add(source);
         if (all.size() == 1) {
-            listener.added(series, () -> read(series));
+            listener.added(series, () -> read(series).orElse(Reading.of(Double.NaN)));
         }
     }
 
@@ -52,9 +54,10 @@ final class SeriesTable {
         return sources.keySet();
     }
 
-    Reading read(Series series) {
+    /** Returns empty if the series has been removed. */
+    Optional<Reading> read(Series series) {
         return sources.getOrDefault(series, List.of()).stream()
                 .map(Supplier::get)
-                .reduce(Reading.of(0), Reading::plus);
+                .reduce(Reading::plus);
     }
 }

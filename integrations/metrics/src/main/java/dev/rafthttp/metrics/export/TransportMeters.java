@@ -1,29 +1,41 @@
 package dev.rafthttp.metrics.export;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.TransportStatus;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
-/** Publishes the transport-wide metrics for as long as the transport has at least one peer. Thread-safe. */
+/** Publishes a running transport's own series, and creates the meters of its peers. Thread-safe. */
 final class TransportMeters implements TransportListener {
     private final MemberId local;
-    private final SeriesTable table;
+    private final ProcessMeters process;
     private final LongAdder toUnknown = new LongAdder();
-    private final Supplier<Reading> toUnknownSource = () -> Reading.of(toUnknown.doubleValue());
 
-    @GuardedBy("this") private int peers;
-
-    TransportMeters(MemberId local, SeriesTable table) {
+    TransportMeters(MemberId local, ProcessMeters process) {
         this.local = local;
-        this.table = table;
+        this.process = process;
+    }
+
+    @Override
+    public Runnable onStart(Supplier<TransportStatus> status) {
+        Series series = Series.of(Metric.UNKNOWN_PEER_MESSAGES, local);
+        Supplier<Reading> source = () -> Reading.of(toUnknown.doubleValue());
+        process.table().add(series, source);
+        Runnable removeBudget = process.addBudget(() -> status.get().memory());
+        Runnable removeCertificates =
+                process.addCertificates(() -> status.get().tls().expiry());
+        return () -> {
+            process.table().remove(series, source);
+            removeBudget.run();
+            removeCertificates.run();
+        };
     }
 
     @Override
     public PeerListener forPeer(MemberId id) {
-        return new PeerMeters(local, id, table, this::countPeers);
+        return new PeerMeters(local, id, process.table());
     }
 
     /**
@@ -33,16 +45,5 @@ final class TransportMeters implements TransportListener {
     @Override
     public PeerListener forUnknown(MemberId id) {
         return drop -> toUnknown.increment();
-    }
-
-    private synchronized void countPeers(int change) {
-        Series series = Series.of(Metric.UNKNOWN_PEER_MESSAGES, local);
-        if (peers == 0) {
-            table.add(series, toUnknownSource);
-        }
-        peers += change;
-        if (peers == 0) {
-            table.remove(series, toUnknownSource);
-        }
     }
 }

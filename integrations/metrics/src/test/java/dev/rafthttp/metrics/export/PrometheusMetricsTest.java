@@ -41,9 +41,14 @@ class PrometheusMetricsTest {
 
     private Stream<? extends DataPointSnapshot> points(String name) {
         return registry.scrape().stream()
-                .filter(metric -> metric.getMetadata().getName().equals(name))
+                .filter(metric -> withoutTotal(metric.getMetadata().getName()).equals(withoutTotal(name)))
                 .map(MetricSnapshot::getDataPoints)
                 .flatMap(List::stream);
+    }
+
+    /** Whether an untyped metric keeps this suffix in its metadata depends on the client's version. */
+    private static String withoutTotal(String name) {
+        return name.replaceFirst("_total$", "");
     }
 
     private List<String> series(String name) {
@@ -119,7 +124,7 @@ class PrometheusMetricsTest {
 
     @Test
     void shouldShareOneSeriesAcrossUnknownPeers() {
-        Statuses.start(ofA, B);
+        ofA.onStart(() -> Statuses.TRANSPORT);
         for (long id = 100; id < 200; id++) {
             ofA.forUnknown(new MemberId(id))
                     .onEvent(Statuses.drop(

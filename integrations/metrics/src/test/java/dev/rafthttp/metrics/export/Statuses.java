@@ -1,5 +1,6 @@
 package dev.rafthttp.metrics.export;
 
+import dev.rafthttp.ClusterId;
 import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
@@ -9,19 +10,30 @@ import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.SnapshotProgress;
+import dev.rafthttp.TlsStatus;
+import dev.rafthttp.TransportStatus;
 import dev.rafthttp.fixture.TestStatuses;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Provides canned peer statuses. */
+/** Provides canned statuses. */
 final class Statuses {
+    static final TransportStatus TRANSPORT = new TransportStatus(
+            new MemberId(0xa),
+            new ClusterId(1),
+            List.of(),
+            new TransportStatus.Memory(0, 1 << 20, 1 << 18, Duration.ZERO, true),
+            Optional.empty(),
+            TlsStatus.NONE);
+
     private Statuses() {}
 
     /** Starts an active peer with three queued messages in each lane. */

@@ -13,7 +13,6 @@ import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.ReaderLimit;
 import dev.rafthttp.admin.http.RejectionLog;
 import dev.rafthttp.admin.http.SnapshotRateApi;
-import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.internal.jetty.FallbackPool;
@@ -89,14 +88,13 @@ public final class AdminApi implements AutoCloseable {
         events = new EventsApi(instruments.events());
         extension = instruments.extension().endpoints();
         List<Collector> collectors = new ArrayList<>(subject.metrics());
-        collectors.addAll(Collectors.memory());
-        collectors.add(Collectors.certificateExpiry(this::tls));
         collectors.addAll(extension.metrics());
         metrics = new MetricsApi(instruments.metrics(), instruments.raft(), collectors);
         health = new Health(subject::threads);
         Handler all =
                 new ReaderLimit(ApiSettings.MAX_READERS, new Router(version, endpoints), Tap.PATH, EventsApi.PATH);
         server = new ApiServer(settings, all, ApiSettings.MAX_CONNECTIONS, threads);
+        instruments.metrics().addCertificates(() -> server.tlsStatus().expiry());
     }
 
     private List<TlsStatus> tls() {

@@ -1,12 +1,8 @@
 package dev.rafthttp.admin.metrics;
 
-import dev.rafthttp.TlsStatus;
-import dev.rafthttp.internal.memory.MemoryBudget;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.model.registry.Collector;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -46,35 +42,6 @@ public final class Collectors {
                 .help(help)
                 .labelNames(labels)
                 .callback(counter -> values.accept((count, labelValues) -> counter.call((double) count, labelValues)))
-                .build();
-    }
-
-    /** Creates the gauges for the process's memory budget. */
-    public static List<Collector> memory() {
-        MemoryBudget budget = MemoryBudget.ofProcess();
-        return List.of(
-                gauge(
-                        "rafthttp_memory_used_bytes",
-                        "Memory used by queued and in-flight messages and their buffers",
-                        budget::usedBytes),
-                gauge("rafthttp_memory_limit_bytes", "Size of the memory budget", budget::maxBytes));
-    }
-
-    /** Creates the gauge for the earliest expiry in the chain of each certificate file. */
-    public static Collector certificateExpiry(Supplier<List<TlsStatus>> statuses) {
-        return GaugeWithCallback.builder()
-                .name("rafthttp_certificate_expiry_timestamp_seconds")
-                .help("Unix time of the earliest expiry among the certificate in the file and its issuers")
-                .labelNames("file")
-                .callback(gauge -> {
-                    Map<String, Long> earliest = new HashMap<>();
-                    for (TlsStatus status : statuses.get()) {
-                        status.expiry()
-                                .forEach((file, time) ->
-                                        earliest.merge(file.toString(), time.getEpochSecond(), Math::min));
-                    }
-                    earliest.forEach((file, seconds) -> gauge.call(seconds.doubleValue(), file));
-                })
                 .build();
     }
 

@@ -31,7 +31,7 @@ class DiagnosisTest extends ObserverFixture {
     private final Diagnosis diagnosis = new Diagnosis(MemberId::toString);
 
     private static TransportStatus.Memory memory(int pressureSeconds) {
-        return new TransportStatus.Memory(0, 128 << 20, 32 << 20, Duration.ofSeconds(pressureSeconds));
+        return new TransportStatus.Memory(0, 128 << 20, 32 << 20, Duration.ofSeconds(pressureSeconds), true);
     }
 
     @ParameterizedTest
