@@ -47,6 +47,12 @@ public final class PeerUrls {
                 .toList();
     }
 
+    /** Returns the address at which a process on the same host reaches a listen address, which need not be valid. */
+    public static String withLoopbackForWildcard(String address) {
+        // Java's wildcard sockets accept IPv4 even for [::], whereas a container may have no IPv6 loopback.
+        return address.replaceFirst("(?<=://)(?:" + WILDCARD + ")(?=:\\d)", "127.0.0.1");
+    }
+
     /** Returns the URL with a lowercase scheme. etcd accepts any case and derives IDs from this form. */
     public static URI withLowerCaseScheme(URI url) {
         String scheme = url.getScheme();

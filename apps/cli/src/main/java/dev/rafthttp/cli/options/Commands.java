@@ -54,7 +54,8 @@ public final class Commands {
         CommandLine command = selectedCommand(root, words);
         String prefix = command.getCommandSpec().qualifiedName() + ": ";
         try {
-            return execute(root, words, environment, out, warning -> err.println(prefix + "warning: " + warning));
+            return execute(
+                    root, commands, words, environment, out, warning -> err.println(prefix + "warning: " + warning));
         } catch (UnmatchedArgumentException e) {
             err.println(prefix + Terminal.oneLine(PeerUrls.redact(describeUnmatched(e))));
             List<String> similar = similarNames(e, environment);
@@ -80,6 +81,7 @@ public final class Commands {
 
     private static int execute(
             CommandLine root,
+            List<?> commands,
             List<String> words,
             Map<String, String> environment,
             PrintStream out,
@@ -108,7 +110,7 @@ public final class Commands {
                     "COMMAND",
                     "specify one of " + String.join(", ", spec.subcommands().keySet()));
         }
-        settings.check(spec, warnings);
+        settings.check(spec, () -> tree(commands, List.of()).getSubcommands().values(), warnings);
         try {
             return (Integer) callable.call();
         } catch (Exception e) {

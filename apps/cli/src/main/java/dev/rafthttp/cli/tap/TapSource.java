@@ -21,7 +21,8 @@ public final class TapSource {
             paramLabel = "URL",
             defaultValue = "http://127.0.0.1:2381",
             converter = Converters.ApiAddress.class,
-            description = "API address of the sidecar or relay: http(s)://HOST:PORT or unix:/PATH.")
+            description = "API address of the sidecar or relay: http(s)://HOST:PORT or unix:/PATH. If unset,"
+                    + " RAFTHTTP_LISTEN_NODE overrides the default, with loopback for a wildcard host.")
     private @Nullable URI node;
 
     @Parameters(
