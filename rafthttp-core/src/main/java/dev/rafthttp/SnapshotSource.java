@@ -9,7 +9,8 @@ import java.nio.file.Path;
 
 /**
  * The data of an outbound snapshot. The transport reads it from one thread at a time, and always closes it. The data
- * must not change during the transfer.
+ * must not change during the transfer. Any exception fails only this snapshot, except one from {@code close}, which is
+ * only logged.
  *
  * <p>An interrupted transfer reads parts of the data again, so write data that can be read only once to a file first.
  */

@@ -17,7 +17,8 @@ import java.util.function.Function;
  * <p>The transport always writes the data to a file in {@link #directory} before it calls {@link #receive}, so
  * resuming, checksums and disk limits work for every receiver.
  *
- * <p>Methods are called concurrently on the transport's threads, without a lock, and may block.
+ * <p>Methods are called concurrently on the transport's threads, without a lock, and may block. An exception
+ * fails only the snapshot that is being received.
  */
 public interface SnapshotReceiver {
     /**

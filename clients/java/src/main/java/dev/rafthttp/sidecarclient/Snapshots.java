@@ -15,6 +15,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.internal.callback.GuardedSource;
 import dev.rafthttp.internal.snapshot.StagedSnapshot;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.internal.util.Failures;
@@ -112,8 +113,8 @@ final class Snapshots {
 
     /** @param session the current session, or null to fail the snapshot */
     CompletableFuture<Void> send(
-            @Nullable ClientSession session, Envelope snapshot, SnapshotSource data, boolean inline) {
-        long size = data.size();
+            @Nullable ClientSession session, Envelope snapshot, SnapshotSource source, boolean inline) {
+        GuardedSource data = new GuardedSource(source);
         Connection connection = new Connection(context.endpoint());
         CompletableFuture<Void> transfer = session == null
                 ? CompletableFuture.failedFuture(new IOException("not connected to the sidecar"))
@@ -122,18 +123,14 @@ final class Snapshots {
         updateTurns(snapshot.peer(), queue -> queue.add(turn));
         CompletableFuture<Void> result = new CompletableFuture<>();
         result.whenComplete((done, failure) -> transfer.cancel(false));
-        data.cancelWith(() -> transfer.cancel(false));
+        long size = prepare(data, transfer);
         CompletableFuture<Void> reported = new CompletableFuture<>();
         unreported.add(reported);
         transfer.whenCompleteAsync(
                 (done, failure) -> {
                     connection.close();
                     updateTurns(snapshot.peer(), queue -> queue.remove(turn));
-                    try {
-                        data.close();
-                    } catch (IOException | RuntimeException e) {
-                        Reports.LOG.warn("failed to close the data of a snapshot for member {}", snapshot.peer(), e);
-                    }
+                    data.close();
                     report(
                             snapshot,
                             failure == null ? null : new SnapshotFailedException(snapshot.peer(), failure),
@@ -179,6 +176,18 @@ final class Snapshots {
         return result;
     }
 
+    /** Lets the source cancel the transfer, and returns its size. Fails the transfer if the source throws. */
+    private static long prepare(GuardedSource data, CompletableFuture<Void> transfer) {
+        try {
+            long size = data.size();
+            data.cancelWith(() -> transfer.cancel(false));
+            return size;
+        } catch (IOException e) {
+            transfer.completeExceptionally(e);
+            return -1;
+        }
+    }
+
     private synchronized void updateTurns(MemberId member, Consumer<Set<CompletableFuture<Void>>> change) {
         Set<CompletableFuture<Void>> queue = turns.computeIfAbsent(member, id -> new LinkedHashSet<>());
         change.accept(queue);
@@ -194,13 +203,12 @@ final class Snapshots {
         context.reports().execute(() -> ClientSession.complete(result, failure));
     }
 
-    private static void upload(SnapshotSource data, Connection connection, CompletableFuture<Void> transfer)
+    private static void upload(GuardedSource data, Connection connection, CompletableFuture<Void> transfer)
             throws IOException {
         ByteBuffer buffer = ByteBuffer.allocate(CHUNK_BYTES);
         long position = 0;
         while (!transfer.isDone()) {
             int count = data.read(position, buffer.clear());
-            Interrupts.clear();
             if (count < 0) {
                 connection.writeAndFlush(FromNode.newBuilder().setEnd(End.getDefaultInstance()));
                 return;
@@ -235,10 +243,10 @@ final class Snapshots {
                             .setSession(session.welcome().getSession())
                             .setId(offer.getId())));
             Chunks data = new Chunks(session, connection, ClientSession.atMost(offer.getSize(), Long.MAX_VALUE));
-            Exception rejection = null;
+            Throwable rejection = null;
             try {
                 session.await(receive(session, offer, data));
-            } catch (Exception e) {
+            } catch (Exception | Error e) {
                 session.checkSuspension();
                 rejection = e;
                 if (Failures.cause(e) instanceof RemovedMemberException) {

@@ -1,4 +1,4 @@
-/** Decorators of an application's callback, which run it on its own executor and detect its mistakes. */
+/** Wrappers of an application's callback and snapshot sources. They run the callback on its own executor, and detect mistakes. */
 @NullMarked
 package dev.rafthttp.internal.callback;
 

@@ -186,7 +186,7 @@ final class InboundUpload {
         senderTerm = latest;
     }
 
-    /** Returns whether this upload was offered in a later term than the given one. Term 0 is unknown, not early. */
+    /** Returns whether this upload was offered in a later term. Returns false if either is 0, which means unknown. */
     boolean isFromLaterTermThan(long otherTerm) {
         return otherTerm != 0 && Long.compareUnsigned(senderTerm, otherTerm) > 0;
     }
@@ -391,19 +391,19 @@ final class InboundUpload {
             throw new SnapshotRejectedException(RejectionReason.DIGEST_MISMATCH, reason);
         }
         closePart();
+        StagedSnapshot staged = directory.stage();
         enter(Phase.COMPLETING);
         meter.enter(State.COMPLETING);
         hold(waiting);
         onVerified.accept(this);
-        environment.executor().execute(this::handOver);
+        environment.executor().execute(() -> handOver(staged));
     }
 
     /** Delivers the snapshot. Runs on a background thread, which owns the file from now on. */
-    private void handOver() {
+    private void handOver(StagedSnapshot staged) {
         // Charge the memory to the quota for unauthenticated clients, because without TLS any client can impersonate
         // the sender.
         Quota.Charge charge = environment.memory().unauthenticatedRequests().open();
-        StagedSnapshot staged = directory.stage();
         CompletionStage<Void> outcome;
         try {
             Message message = extract(charge, staged.file());

@@ -6,6 +6,7 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.internal.callback.GuardedSource;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
@@ -105,15 +106,15 @@ public final class SnapshotSender {
             queued.add(job);
             inFlight.add(job);
         }
-        startNext();
-        if (peer.isClosed()) {
-            close();
-        }
-        source.cancelWith(() -> {
+        job.data.cancelWith(() -> {
             if (inFlight.contains(job)) {
                 job.end(new PeerUnreachableException("the snapshot to peer " + peer.id() + " was canceled"));
             }
         });
+        startNext();
+        if (peer.isClosed()) {
+            close();
+        }
         return job.outcome.minimalCompletionStage();
     }
 
@@ -154,7 +155,6 @@ public final class SnapshotSender {
 
     private void release(Job job) {
         synchronized (running) {
-            queued.remove(job);
             waiting.remove(job.key, job);
             running.remove(job.group(), job);
         }
@@ -169,7 +169,7 @@ public final class SnapshotSender {
 
     /** Closes the source of a snapshot that will not be sent, and returns a failed stage. */
     public static <T> CompletionStage<T> unsent(SnapshotSource source, RaftTransportException cause) {
-        SourceReader.close(source);
+        new GuardedSource(source).close();
         return CompletableFuture.failedStage(cause);
     }
 
@@ -339,6 +339,9 @@ public final class SnapshotSender {
         }
 
         private void finish(Runnable completion) {
+            synchronized (running) {
+                queued.remove(this);
+            }
             // Release the slot asynchronously. Releasing it starts the next snapshot, so a long queue of failing
             // snapshots would otherwise recurse until the stack overflows.
             environment.executor().execute(() -> release(this));

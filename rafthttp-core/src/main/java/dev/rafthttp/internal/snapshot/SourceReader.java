@@ -1,28 +1,22 @@
 package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.internal.callback.GuardedSource;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.FileSystemException;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs the tasks that read a {@link SnapshotSource}, one at a time, and validates its size. This isolates transfers
- * from blocking and exceptions in user code. Thread-safe.
+ * from blocking in user code. Thread-safe.
  */
 final class SourceReader {
-
-    private static final Logger LOG = LoggerFactory.getLogger(SourceReader.class);
-
-    private final SnapshotSource source;
+    private final GuardedSource source;
     private final Executor executor;
     private final Executor tasks;
     private final Consumer<IOException> onFailure;
@@ -36,16 +30,16 @@ final class SourceReader {
         void run() throws IOException;
     }
 
-    /** @param onFailure called if a task fails */
+    /** @param onFailure called if a task or the source fails */
     SourceReader(SnapshotSource source, Executor executor, Consumer<IOException> onFailure) {
-        this.source = source;
+        this.source = new GuardedSource(source);
         this.executor = executor;
         this.tasks = new LimitedExecutor(executor, 1);
         this.onFailure = onFailure;
         try {
-            size = Math.max(0, Interrupts.callUserCode(source::size));
-        } catch (RuntimeException | Error e) {
-            sizeFailure = new IOException("cannot read snapshot size: " + Failures.brief(e), e);
+            size = Math.max(0, this.source.size());
+        } catch (IOException e) {
+            sizeFailure = e;
         }
     }
 
@@ -53,16 +47,23 @@ final class SourceReader {
         return size;
     }
 
+    void cancelWith(Runnable cancel) {
+        try {
+            source.cancelWith(cancel);
+        } catch (IOException e) {
+            onFailure.accept(e);
+        }
+    }
+
     /** Runs a task after all earlier ones. The task may block. */
     void execute(Task task) {
         tasks.execute(() -> {
             try {
                 task.run();
-            } catch (IOException | RuntimeException | Error e) {
-                onFailure.accept(
-                        e instanceof IOException io && e.getMessage() != null && !(e instanceof FileSystemException)
-                                ? io
-                                : new IOException("cannot read snapshot data: " + Failures.brief(e), e));
+            } catch (IOException e) {
+                onFailure.accept(e);
+            } catch (RuntimeException | Error e) {
+                onFailure.accept(new IOException("cannot read snapshot data: " + Failures.brief(e), e));
             }
         });
     }
@@ -88,24 +89,15 @@ final class SourceReader {
         if (isClosed) {
             throw new IOException("the snapshot source has been closed");
         }
-        return Interrupts.callUserCode(() -> source.read(position, target));
+        return source.read(position, target);
     }
 
     /** Closes the source, which should unblock a pending read. Runs {@code then} once that read has returned. */
     void close(Runnable then) {
         isClosed = true;
         executor.execute(() -> {
-            close(source);
+            source.close();
             tasks.execute(then);
         });
-    }
-
-    /** Closes a source quietly, because a failure does not affect the snapshot's outcome. */
-    static void close(SnapshotSource source) {
-        try {
-            source.close();
-        } catch (IOException | RuntimeException | Error e) {
-            LOG.debug("failed to close snapshot source", e);
-        }
     }
 }

@@ -43,10 +43,10 @@ public final class StagedSnapshot {
     private long size;
     private long allowance;
 
-    StagedSnapshot(StagingDirectory directory, SnapshotReceiver receiver) {
+    StagedSnapshot(StagingDirectory directory, SnapshotReceiver receiver, Path file) {
         this.directory = directory;
         this.receiver = receiver;
-        file = directory.newTemporary();
+        this.file = file;
     }
 
     Path file() {

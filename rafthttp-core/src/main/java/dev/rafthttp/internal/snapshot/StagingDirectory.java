@@ -5,6 +5,8 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -24,6 +26,7 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Matcher;
@@ -65,20 +68,34 @@ public final class StagingDirectory {
         this.receiver = receiver;
     }
 
-    private Path root() {
-        return Interrupts.callUserCode(receiver::directory);
+    private Path root() throws IOException {
+        return callReceiver("directory", () -> Objects.requireNonNull(receiver.directory(), "it returned null"));
     }
 
-    /** Returns a new temporary file, which the caller must discard. Does not block. */
-    public StagedSnapshot stage() {
-        return new StagedSnapshot(this, receiver);
+    private long freeBytes() throws IOException {
+        return callReceiver("freeBytes", receiver::freeBytes);
+    }
+
+    /** Whatever the receiver throws becomes a storage failure, which every caller must expect anyway. */
+    private static <T> T callReceiver(String name, Interrupts.Call<T, IOException> method) throws IOException {
+        try {
+            return Interrupts.callUserCode(method);
+        } catch (RuntimeException | Error e) {
+            FatalErrors.report(e);
+            throw new IOException("SnapshotReceiver." + name + " failed: " + Failures.brief(e), e);
+        }
+    }
+
+    /** Returns a new temporary file, which the caller must discard. It is not created yet. */
+    public StagedSnapshot stage() throws IOException {
+        return new StagedSnapshot(this, receiver, newTemporary());
     }
 
     /**
      * Returns the path of an upload's partial file. The path includes the sender, so that one member cannot modify
      * another member's upload.
      */
-    Path pathOf(MemberId sender, Offer offer) {
+    Path pathOf(MemberId sender, Offer offer) throws IOException {
         String name = LongStream.of(sender.value(), offer.group(), offer.term(), offer.index())
                 .mapToObj(HexFormat.of()::toHexDigits)
                 .collect(Collectors.joining("-", PREFIX, ".part"));
@@ -86,7 +103,7 @@ public final class StagingDirectory {
     }
 
     /** Returns a new temporary path and marks it as in use. Uploads never resume from temporary files. */
-    Path newTemporary() {
+    private Path newTemporary() throws IOException {
         Path file = root().resolve(PREFIX + UUID.randomUUID() + TEMPORARY_SUFFIX);
         acquire(file);
         return file;
@@ -160,14 +177,14 @@ public final class StagingDirectory {
     long reserve(long bytes) throws IOException {
         SafeFiles.createDirectories(root());
         long needed = bytes < 0 ? Long.MAX_VALUE : bytes;
-        long free = Interrupts.callUserCode(receiver::freeBytes);
+        long free = freeBytes();
         if (free < needed) {
             List<Unused> files = unused();
             long reclaimable = files.stream().mapToLong(Unused::bytes).sum();
             boolean isEnough = free + reclaimable >= needed;
             for (Iterator<Unused> oldest = files.iterator(); isEnough && free < needed && oldest.hasNext(); ) {
                 deleteIfUnused(oldest.next().path);
-                free = Interrupts.callUserCode(receiver::freeBytes);
+                free = freeBytes();
             }
             if (free < needed) {
                 throw new SnapshotRejectedException(

@@ -63,7 +63,7 @@ public final class Uploads {
     }
 
     /** Returns a new temporary file for snapshot data. */
-    public StagedSnapshot stage() {
+    public StagedSnapshot stage() throws IOException {
         return directory.stage();
     }
 

@@ -25,6 +25,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.FileOperation;
 import dev.rafthttp.testkit.FileOperation.Kind;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -396,7 +397,11 @@ class InboundUploadTest {
     }
 
     private Path pathOf(MemberId sender, long group, long index) {
-        return receiver.directory.pathOf(sender, new Offer(group, 0, 0, index, 0, false));
+        try {
+            return receiver.directory.pathOf(sender, new Offer(group, 0, 0, index, 0, false));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Each file is newer than the previous one. */

@@ -766,7 +766,7 @@ class SnapshotUploadTest {
     @Test
     void shouldDeleteTemporaryFileOnStartup() throws IOException {
         Path file = writePartialFile(1, data(1, 100));
-        Files.move(file, new StagingDirectory(receiver.store).newTemporary());
+        Files.move(file, new StagingDirectory(receiver.store).stage().file());
 
         receiver.restart();
         receiver.pass(Duration.ZERO);

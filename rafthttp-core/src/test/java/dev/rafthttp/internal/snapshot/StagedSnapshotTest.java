@@ -32,7 +32,7 @@ class StagedSnapshotTest {
     private StagedSnapshot staged;
 
     @BeforeEach
-    void stage() {
+    void stage() throws IOException {
         directory = new StagingDirectory(new FileSnapshotStore(root, QUOTA));
         staged = directory.stage();
     }

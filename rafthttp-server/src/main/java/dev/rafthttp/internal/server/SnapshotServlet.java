@@ -181,7 +181,12 @@ final class SnapshotServlet extends HttpServlet {
             HttpServletRequest request,
             CompletionStage<Void> senderGone)
             throws RejectedException {
-        StagedSnapshot staged = uploads.orElseThrow().stage();
+        StagedSnapshot staged;
+        try {
+            staged = uploads.orElseThrow().stage();
+        } catch (IOException e) {
+            throw notSaved(e);
+        }
         senderGone.thenRun(staged::abandon);
         try {
             staged.write(body, 0);

@@ -205,15 +205,15 @@ public final class OutgoingSnapshots {
             if (error.isPresent()) {
                 complete(error.get());
             } else {
-                StagedSnapshot staged = directory.stage();
                 try {
+                    StagedSnapshot staged = directory.stage();
+                    ended.thenRun(staged::abandon).thenRunAsync(staged::discard, disk);
                     staged.create(request.getSize());
                     receiving = staged;
                     report(ToNode.newBuilder().setReady(Ready.getDefaultInstance()));
                 } catch (IOException e) {
                     cannotStore(e);
                 }
-                ended.thenRun(staged::abandon).thenRunAsync(staged::discard, disk);
             }
         }
 

@@ -47,11 +47,11 @@ final class Node implements RaftCallback {
     private boolean isDirty;
     volatile int syncs;
 
-    Node(MemberId id, ExecutorService thread, Path directory, Form.Host host) {
+    Node(MemberId id, ExecutorService thread, Path directory, Form.Host host, FaultyCode faults) {
         this.id = id;
         this.thread = thread;
         snapshots = new FileSnapshotStore(directory);
-        transport = host.transports().build(this, thread, snapshots);
+        transport = host.transports().build(this, thread, faults.around(snapshots));
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // There is one writer.

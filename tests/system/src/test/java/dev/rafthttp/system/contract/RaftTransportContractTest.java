@@ -66,6 +66,7 @@ class RaftTransportContractTest {
     private final Map<MemberId, URI> urls = new HashMap<>();
     private final Map<MemberId, Form.Host> hosts = new HashMap<>();
     private final List<Node> nodes = new ArrayList<>();
+    private final FaultyCode faults = new FaultyCode();
 
     /** The follower's disk is stalled until this completes, if a test waits for it. */
     private final CompletableFuture<Void> disk = new CompletableFuture<>();
@@ -238,6 +239,43 @@ class RaftTransportContractTest {
                     .withCauseInstanceOf(RaftTransportException.class);
             awaitCall(leader, "snapshot to " + to + ": FAILURE");
         }
+    }
+
+    /** The code is faulty from the start, when the transport cleans up the receiver's directory. */
+    @ParameterizedTest
+    @ValueSource(strings = {"size", "read", "cancelWith", "directory", "freeBytes", "receive"})
+    void shouldFailOnlyOneSnapshotWhenSourceOrReceiverThrows(String method) {
+        faults.failIn(method, true);
+        startPair();
+
+        for (boolean withError : List.of(true, false)) {
+            faults.failIn(method, withError);
+            assertThat(sendSnapshot(TWO, NO_GROUP))
+                    .failsWithin(Timeouts.LONG)
+                    .withThrowableThat()
+                    .withCauseInstanceOf(RaftTransportException.class)
+                    .withMessageContaining(FaultyCode.MESSAGE);
+        }
+        faults.repair();
+        assertThat(sendSnapshot(TWO, NO_GROUP)).succeedsWithin(Timeouts.LONG);
+
+        assertThat(faults.closes).hasValue(3);
+        awaitCall(leader, "snapshot to 2: FINISH");
+        assertThat(leader.calls("snapshot to 2: FAILURE")).hasSize(2);
+        assertThat(follower.calls("stored")).hasSize(1);
+        await().untilAsserted(
+                        () -> assertThat(follower.snapshots.directory()).isDirectoryNotContaining("glob:**/upload-*"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldReportSuccessWhenOnlyClosingSourceThrows(boolean withError) {
+        faults.failIn("close", withError);
+        startPair();
+
+        assertThat(sendSnapshot(TWO, NO_GROUP)).succeedsWithin(Timeouts.LONG);
+
+        awaitCall(leader, "snapshot to 2: FINISH");
     }
 
     @Test
@@ -495,7 +533,7 @@ class RaftTransportContractTest {
 
     private Node start(MemberId id, Map<MemberId, List<URI>> members, ExecutorService thread) {
         Form.Host host = hosts.computeIfAbsent(id, any -> form.host(id, url(id), directory.resolve("sidecar-" + id)));
-        Node node = new Node(id, thread, directory.resolve("node-" + id), host);
+        Node node = new Node(id, thread, directory.resolve("node-" + id), host, faults);
         nodes.add(node);
         node.transport.setPeers(members);
         node.transport.start();
@@ -549,7 +587,7 @@ class RaftTransportContractTest {
     private CompletionStage<Void> sendSnapshot(MemberId to, long group) {
         Envelope snapshot =
                 new Envelope(to, group, leader.message(to, MsgSnap, 9).build());
-        return leader.transport.sendSnapshot(snapshot, SnapshotSource.of(DATA));
+        return leader.transport.sendSnapshot(snapshot, faults.around(SnapshotSource.of(DATA)));
     }
 
     private void awaitInOrder(String prefix, List<Envelope> sent) {
