@@ -2,6 +2,7 @@ package dev.rafthttp.internal.tls;
 
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
+import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
@@ -41,6 +42,11 @@ final class PrivateKeys {
         try {
             return KeyFactory.getInstance(publicKey.getAlgorithm())
                     .generatePrivate(new PKCS8EncodedKeySpec(pkcs8(key, publicKey)));
+        } catch (NoSuchAlgorithmException e) {
+            throw new InvalidPemException(
+                    "cannot be loaded, because this Java runtime does not support " + publicKey.getAlgorithm()
+                            + " keys; before Java 22, elliptic curve keys need the module jdk.crypto.ec",
+                    e);
         } catch (GeneralSecurityException | InvalidPemException e) {
             throw new InvalidPemException(
                     "contains no valid " + publicKey.getAlgorithm() + " private key matching the certificate: "
