@@ -30,7 +30,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs every command block in README.md, CONTRIBUTING.md and docs/ verbatim, unless it is marked as not run. See {@link
+ * Runs every command block in README.md, CONTRIBUTING.md, docs/ and the Java example's README verbatim, unless it is
+ * marked as not run. See {@link
  * CommandBlock.Key} for the supported directives.
  */
 class DocumentedCommandsIT {
@@ -89,7 +90,7 @@ class DocumentedCommandsIT {
     static List<String> pages() throws IOException {
         try (Stream<Path> docs = Files.walk(CHECKOUT.resolve("docs"))) {
             return Stream.concat(
-                            Stream.of("CONTRIBUTING.md"),
+                            Stream.of("CONTRIBUTING.md", "examples/java-raft/README.md"),
                             docs.map(page -> CHECKOUT.relativize(page).toString()))
                     .filter(name ->
                             name.endsWith(".md") && Stream.of(PAGE_PREFIXES).anyMatch(name::startsWith))

@@ -1,0 +1,290 @@
+package dev.rafthttp.examples.raft;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.SnapshotReceiver;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Joins {@link Raft} to a transport, a disk and a state machine. This is the class to copy. Thread-safe.
+ *
+ * <p>One thread, the Raft thread, owns all the state. Each message, report, tick or proposal changes Raft only in
+ * memory, and schedules a {@link #flush}. That runs after the events that are already waiting, so they share one sync.
+ */
+public final class RaftNode implements AutoCloseable {
+    /** Keeps a MsgApp well below the transport's size limit. The transport drops a larger message every time. */
+    public static final int MAX_COMMAND_BYTES = 64 << 10;
+
+    /** Builds the node's transport: the library, a sidecar's client, or a test double. */
+    @FunctionalInterface
+    public interface TransportFactory {
+        /** Returns an unstarted transport with the given {@code callbackExecutor} and {@code snapshotReceiver}. */
+        RaftTransport build(RaftCallback callback, Executor callbackExecutor, SnapshotReceiver snapshotReceiver);
+    }
+
+    private interface Task {
+        void run() throws IOException;
+    }
+
+    /** Identifies an entry. Another leader may commit a different one at the same index, but not in the same term. */
+    private record EntryId(long term, long index) {}
+
+    private final Config config;
+    private final StateMachine stateMachine;
+    private final Storage storage;
+    private final Raft raft;
+    private final RaftTransport transport;
+    private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor(this::newRaftThread);
+    private final AtomicBoolean isStopping = new AtomicBoolean();
+    private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+    private volatile @Nullable Thread raftThread;
+
+    private final Map<EntryId, CompletableFuture<Void>> proposals = new HashMap<>();
+    private long appliedIndex;
+    private boolean isFlushScheduled;
+
+    /**
+     * Loads the member's state. The node is idle until {@link #start}.
+     *
+     * @param directory holds the log and the snapshots. It is created if necessary
+     * @throws IOException if the directory cannot be used, or another process is using it
+     */
+    public RaftNode(Config config, Path directory, StateMachine stateMachine, TransportFactory transports)
+            throws IOException {
+        this.config = config;
+        this.stateMachine = stateMachine;
+        storage = new Storage(directory);
+        try {
+            raft = new Raft(config, storage, new Random());
+            transport = transports.build(new Callback(), executor, storage.snapshots());
+        } catch (RuntimeException e) {
+            storage.close();
+            throw e;
+        }
+    }
+
+    private Thread newRaftThread(Runnable work) {
+        Thread thread = new Thread(work, "raft-" + config.id());
+        raftThread = thread;
+        return thread;
+    }
+
+    /**
+     * Starts the node, without waiting for the other members. Call it once, and close the node even if it throws.
+     *
+     * @throws java.io.UncheckedIOException if the transport cannot bind its address
+     */
+    public void start() {
+        transport.setPeers(config.members());
+        transport.start();
+        // A fixed rate would run all the missed ticks in a row after a slow sync, and so start an election.
+        executor.scheduleWithFixedDelay(
+                () -> handle(raft::tick), 0, config.tick().toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    /**
+     * Replicates a command, without blocking.
+     *
+     * @param command from 1 to {@link #MAX_COMMAND_BYTES} bytes
+     * @return a future that completes on the Raft thread once this member has applied the command. It fails with {@link
+     *     IllegalStateException} if this member is not the leader, or ceases to be before then. In the second case, the
+     *     command may still be committed
+     * @throws IllegalArgumentException if the command is empty or too large
+     */
+    public CompletableFuture<Void> propose(ByteString command) {
+        if (command.isEmpty() || command.size() > MAX_COMMAND_BYTES) {
+            throw new IllegalArgumentException(
+                    "a command must have 1 to " + MAX_COMMAND_BYTES + " bytes, but has " + command.size());
+        }
+        CompletableFuture<Void> applied = new CompletableFuture<>();
+        try {
+            executor.execute(() -> {
+                if (isStopping.get() || !raft.isLeader()) {
+                    applied.completeExceptionally(notLeader());
+                } else {
+                    proposals.put(new EntryId(storage.term(), storage.lastIndex() + 1), applied);
+                    handle(() -> raft.propose(command));
+                }
+            });
+        } catch (RejectedExecutionException hasStopped) {
+            applied.completeExceptionally(notLeader());
+        }
+        return applied;
+    }
+
+    private IllegalStateException notLeader() {
+        return new IllegalStateException("member " + config.id() + " is not the leader");
+    }
+
+    /** The transport calls these methods on the Raft thread. */
+    private final class Callback implements RaftCallback {
+        /** Also receives each MsgSnap, whose data the transport has already stored in the node's snapshot store. */
+        @Override
+        public CompletionStage<Void> process(Envelope envelope) {
+            handle(() -> raft.step(envelope.message()));
+            return ACCEPTED;
+        }
+
+        @Override
+        public void reportUnreachable(MemberId peer) {
+            handle(() -> raft.reportUnreachable(peer.value()));
+        }
+
+        @Override
+        public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
+            handle(() -> raft.reportSnapshot(snapshot.message(), status == SnapshotStatus.FINISH));
+        }
+
+        @Override
+        public void reportRemoved(RemovedMemberException cause) {
+            stop(cause);
+        }
+    }
+
+    private void handle(Task event) {
+        runOrStop(() -> {
+            event.run();
+            if (!isFlushScheduled) {
+                isFlushScheduled = true;
+                executor.execute(() -> runOrStop(this::flush));
+            }
+        });
+    }
+
+    /**
+     * Stops the node if a task fails, because its memory may then differ from its disk. Left alone, the transport would
+     * log the exception and deliver the next message, and the executor would silently cancel all later ticks.
+     */
+    private void runOrStop(Task task) {
+        try {
+            if (!isStopping.get()) {
+                task.run();
+            }
+        } catch (IOException | RuntimeException | Error e) {
+            stop(e);
+        }
+    }
+
+    /** Syncs before it sends, because a vote or an acknowledgement promises that its state survives a crash. */
+    private void flush() throws IOException {
+        isFlushScheduled = false;
+        storage.sync();
+        send(raft.advance());
+        applyCommitted();
+        if (!raft.isLeader()) {
+            failProposals();
+        }
+        if (appliedIndex - storage.snapshot().getIndex() >= config.snapshotEvery()) {
+            storage.compact(appliedIndex, stateMachine);
+        }
+    }
+
+    private void send(List<Message> messages) {
+        List<Message> batch = new ArrayList<>();
+        for (Message message : messages) {
+            if (message.getType() == MessageType.MsgSnap) {
+                // This opens the file, which a compaction may then delete. The result arrives in reportSnapshot.
+                transport.sendSnapshot(Envelope.of(message), SnapshotSource.of(storage.snapshotFile()));
+            } else {
+                batch.add(message);
+            }
+        }
+        transport.send(batch);
+    }
+
+    private void applyCommitted() throws IOException {
+        // The snapshot is ahead after a restart, or when the leader has sent one.
+        if (appliedIndex < storage.snapshot().getIndex()) {
+            appliedIndex = storage.snapshot().getIndex();
+            try (InputStream snapshot = Files.newInputStream(storage.snapshotFile())) {
+                stateMachine.restore(appliedIndex, snapshot);
+            }
+        }
+        while (appliedIndex < raft.commitIndex()) {
+            Entry entry = storage.entry(++appliedIndex);
+            // Each leader begins its term with an empty entry.
+            if (!entry.getData().isEmpty()) {
+                stateMachine.apply(appliedIndex, entry.getData());
+            }
+            CompletableFuture<Void> proposal = proposals.remove(new EntryId(entry.getTerm(), appliedIndex));
+            if (proposal != null) {
+                proposal.complete(null);
+            }
+        }
+    }
+
+    private void failProposals() {
+        for (CompletableFuture<Void> proposal : proposals.values()) {
+            proposal.completeExceptionally(new IllegalStateException(
+                    "member " + config.id() + " is no longer the leader; the command may still be committed"));
+        }
+        proposals.clear();
+    }
+
+    /** Returns a future that completes when the node has released its resources. It fails with what stopped the node. */
+    public CompletableFuture<Void> stopped() {
+        return stopped.copy();
+    }
+
+    /**
+     * Stops the node as a crash would: what it has not synced is lost. Idempotent. Waits until the node has stopped,
+     * except on the Raft thread, which cannot wait for itself. On one of the transport's threads, such as in a
+     * listener, that wait may last for the transport's close timeout.
+     */
+    @Override
+    public void close() {
+        stop(null);
+        if (!Thread.currentThread().equals(raftThread)) {
+            stopped.exceptionally(ignored -> null).join();
+        }
+    }
+
+    private void stop(@Nullable Throwable failure) {
+        if (isStopping.compareAndSet(false, true)) {
+            executor.execute(() -> release(failure));
+        }
+    }
+
+    private void release(@Nullable Throwable failure) {
+        Throwable cause = failure;
+        try (storage) {
+            // Close the transport before its executor, which receives the last reports.
+            transport.close();
+        } catch (IOException | RuntimeException | Error e) {
+            cause = failure == null ? e : failure;
+        }
+        executor.shutdown();
+        failProposals();
+        if (cause == null) {
+            stopped.complete(null);
+        } else {
+            stopped.completeExceptionally(cause);
+        }
+    }
+}

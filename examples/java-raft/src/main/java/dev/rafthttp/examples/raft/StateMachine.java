@@ -1,0 +1,21 @@
+package dev.rafthttp.examples.raft;
+
+import com.google.protobuf.ByteString;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+
+/**
+ * The state that Raft replicates. It starts empty, and is rebuilt from the latest snapshot and the log after a restart.
+ * All methods run on the Raft thread, and any exception stops the node.
+ */
+public interface StateMachine {
+    /** Executes a committed command. The result must depend only on the state and the command. */
+    void apply(long index, ByteString command);
+
+    /** Writes the whole state, without closing the stream. */
+    void save(OutputStream snapshot) throws IOException;
+
+    /** Replaces the whole state with what a member saved after the entry at {@code index}. */
+    void restore(long index, InputStream snapshot) throws IOException;
+}

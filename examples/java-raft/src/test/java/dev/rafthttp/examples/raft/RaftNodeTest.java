@@ -1,0 +1,270 @@
+package dev.rafthttp.examples.raft;
+
+import static dev.rafthttp.raftpb.MessageType.MsgApp;
+import static dev.rafthttp.raftpb.MessageType.MsgAppResp;
+import static dev.rafthttp.raftpb.MessageType.MsgHeartbeat;
+import static dev.rafthttp.raftpb.MessageType.MsgHeartbeatResp;
+import static dev.rafthttp.raftpb.MessageType.MsgSnap;
+import static dev.rafthttp.raftpb.MessageType.MsgVote;
+import static dev.rafthttp.raftpb.MessageType.MsgVoteResp;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs member 1 on a {@link FakeTransport}, and plays members 2 and 3. */
+class RaftNodeTest {
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration NO_TICKS = Duration.ofDays(1);
+    private static final int SNAPSHOT_EVERY = 5;
+    private static final Map<MemberId, List<URI>> MEMBERS =
+            Map.of(new MemberId(1), List.of(), new MemberId(2), List.of(), new MemberId(3), List.of());
+
+    private final BlockingQueue<String> replica = new LinkedBlockingQueue<>();
+
+    @TempDir
+    private Path directory;
+
+    private RaftNode node;
+    private FakeTransport transport;
+    private long term = 1;
+
+    @AfterEach
+    void close() {
+        node.close();
+    }
+
+    @Test
+    void shouldStoreWholeBatchBeforeItSendsAnyResponse() throws Exception {
+        start(NO_TICKS);
+        List<Long> logSizes = new CopyOnWriteArrayList<>();
+        transport.onSend =
+                message -> logSizes.add(directory.resolve("log").toFile().length());
+
+        transport.deliver(append(0, 0, "a"), append(1, 1, "b"));
+        transport.next(MsgAppResp, 2);
+        assertThat(transport.next(MsgAppResp, 2).getIndex()).isEqualTo(2);
+
+        assertThat(logSizes).containsOnly(Files.size(directory.resolve("log")));
+        restart();
+        transport.deliver(from(2, MsgHeartbeat).setCommit(2));
+        assertThat(List.of(replica.take(), replica.take())).last().asString().startsWith("2: 2 lines");
+    }
+
+    @Test
+    void shouldNotVoteTwiceInTermWhenRestarted() throws Exception {
+        start(NO_TICKS);
+        transport.deliver(from(2, MsgVote));
+        assertThat(transport.next(MsgVoteResp, 2).getReject()).isFalse();
+
+        restart();
+        transport.deliver(from(3, MsgVote));
+
+        assertThat(transport.next(MsgVoteResp, 3).getReject()).isTrue();
+    }
+
+    @Test
+    void shouldAcknowledgeAndCommitOnlyWhatMatchesNewLeadersLog() throws Exception {
+        start(NO_TICKS);
+        transport.deliver(append(0, 0, "a", "b", "c"));
+        term = 2;
+
+        transport.deliver(append(1, 1).setFrom(3).setCommit(3));
+
+        assertThat(transport.next(MsgAppResp, 3).getIndex()).isEqualTo(1);
+        node.close();
+        assertThat(replica).singleElement().asString().startsWith("1: 1 lines");
+    }
+
+    @Test
+    void shouldKeepReceivedSnapshotWhenRestarted() throws Exception {
+        start(NO_TICKS);
+        transport.deliverSnapshot(snapshot(9), state("a", "b"));
+        assertThat(transport.next(MsgAppResp, 2).getIndex()).isEqualTo(9);
+        String installed = replica.take();
+
+        restart();
+
+        assertThat(replica.take()).isEqualTo(installed).startsWith("9: 2 lines");
+    }
+
+    @Test
+    void shouldStopWithoutAcknowledgementWhenDiskFails() throws Exception {
+        start(NO_TICKS);
+        Files.delete(directory.resolve("log"));
+
+        transport.deliver(append(0, 0, "a"));
+
+        assertThat(node.stopped()).failsWithin(TIMEOUT).withThrowableThat().withCauseInstanceOf(IOException.class);
+        assertThat(transport.sent).isEmpty();
+        assertThat(transport.isClosed).isTrue();
+        assertThat(node.propose(ByteString.copyFromUtf8("b"))).failsWithin(TIMEOUT);
+    }
+
+    @Test
+    void shouldStopWhenTickFails() throws Exception {
+        start(Duration.ofMillis(1));
+        AssertionError bug = new AssertionError("a bug on the Raft thread");
+
+        transport.onSend = vote -> {
+            throw bug;
+        };
+
+        assertThat(node.stopped()).failsWithin(TIMEOUT).withThrowableThat().withCause(bug);
+    }
+
+    @Test
+    void shouldStopWhenRemovedOrClosedOnRaftThread() throws Exception {
+        start(NO_TICKS);
+        transport.call(callback -> node.close());
+        assertThat(node.stopped()).succeedsWithin(TIMEOUT);
+
+        restart();
+        RemovedMemberException removed = new RemovedMemberException(new MemberId(2), "removed");
+        transport.call(callback -> callback.reportRemoved(removed));
+        assertThat(node.stopped()).failsWithin(TIMEOUT).withThrowableThat().withCause(removed);
+    }
+
+    @Test
+    void shouldCompleteProposalOnlyWhenMajorityHasIt() throws Exception {
+        lead();
+        CompletableFuture<Void> committed = node.propose(ByteString.copyFromUtf8("a"));
+        CompletableFuture<Void> overtaken = node.propose(ByteString.copyFromUtf8("b"));
+
+        transport.deliver(from(2, MsgAppResp).setIndex(2));
+        assertThat(committed).succeedsWithin(TIMEOUT);
+        assertThat(overtaken).isNotDone();
+
+        long earlierTerm = term++;
+        transport.deliver(append(2, earlierTerm, "c").setCommit(3));
+        assertThat(overtaken).failsWithin(TIMEOUT).withThrowableThat().withMessageContaining("no longer the leader");
+    }
+
+    @Test
+    void shouldSendNoEntriesToUnreachableFollowerUntilItResponds() throws Exception {
+        lead();
+
+        transport.call(callback -> callback.reportUnreachable(new MemberId(3)));
+        assertThat(typesSentWhileRetriesAreDue(3)).containsOnly(MsgHeartbeat);
+
+        transport.deliver(from(3, MsgHeartbeatResp));
+        assertThat(transport.next(MsgApp, 3).getEntriesCount()).isOne();
+    }
+
+    @Test
+    void shouldRepeatSnapshotOnlyAfterItsFailureIsReported() throws Exception {
+        lead();
+        for (int i = 0; i < SNAPSHOT_EVERY; i++) {
+            node.propose(ByteString.copyFromUtf8("a"));
+        }
+        transport.deliver(from(2, MsgAppResp).setIndex(1 + SNAPSHOT_EVERY));
+        Envelope snapshot = Envelope.of(transport.next(MsgSnap, 3));
+        assertThat(typesSentWhileRetriesAreDue(3)).containsOnly(MsgHeartbeat);
+
+        transport.call(callback -> callback.reportSnapshot(snapshot, SnapshotStatus.FAILURE));
+        assertThat(transport.next(MsgSnap, 3)).isEqualTo(snapshot.message());
+
+        transport.call(callback -> callback.reportSnapshot(snapshot, SnapshotStatus.FINISH));
+        assertThat(transport.next(MsgApp, 3).getIndex()).isEqualTo(1 + SNAPSHOT_EVERY);
+    }
+
+    @Test
+    void shouldRejectProposalOnFollowerOrOfInvalidSize() throws Exception {
+        start(NO_TICKS);
+
+        assertThat(node.propose(ByteString.copyFromUtf8("a")))
+                .failsWithin(TIMEOUT)
+                .withThrowableThat()
+                .withMessageContaining("member 1 is not the leader");
+        assertThatThrownBy(() -> node.propose(ByteString.EMPTY)).isInstanceOf(IllegalArgumentException.class);
+    }
+
+    private void start(Duration tick) throws IOException {
+        node = new RaftNode(
+                new Config(new MemberId(1), MEMBERS, tick, SNAPSHOT_EVERY, 8),
+                directory,
+                new ReplicatedLines((digest, index) -> replica.add(index + ": " + digest)),
+                (callback, executor, snapshots) -> transport = new FakeTransport(callback, executor, snapshots));
+        node.start();
+    }
+
+    private void restart() throws IOException {
+        node.close();
+        start(NO_TICKS);
+    }
+
+    /** Grants member 2's vote until the node leads. Its log then has one empty entry. */
+    private void lead() throws Exception {
+        start(Duration.ofMillis(5));
+        Message request = transport.sent.take();
+        for (; request.getType() == MsgVote; request = transport.sent.take()) {
+            term = request.getTerm();
+            transport.deliver(from(2, MsgVoteResp));
+        }
+        term = request.getTerm();
+    }
+
+    /** Uses the heartbeats as a clock, because the leader sends one for each tick. */
+    private List<MessageType> typesSentWhileRetriesAreDue(long to) throws Exception {
+        transport.call(callback -> transport.sent.clear());
+        List<MessageType> types = new ArrayList<>();
+        for (int tick = 0; tick < 3 * Raft.RETRY_TICKS; tick++) {
+            transport.takeUntil(MsgHeartbeat, to).stream()
+                    .filter(message -> message.getTo() == to)
+                    .forEach(message -> types.add(message.getType()));
+        }
+        return types;
+    }
+
+    private Message.Builder from(long sender, MessageType type) {
+        return Message.newBuilder().setType(type).setFrom(sender).setTo(1).setTerm(term);
+    }
+
+    private Message.Builder append(long previousIndex, long previousTerm, String... commands) {
+        Message.Builder append = from(2, MsgApp).setIndex(previousIndex).setLogTerm(previousTerm);
+        for (String command : commands) {
+            append.addEntries(Entry.newBuilder()
+                    .setTerm(term)
+                    .setIndex(previousIndex + append.getEntriesCount() + 1)
+                    .setData(ByteString.copyFromUtf8(command)));
+        }
+        return append;
+    }
+
+    private Message.Builder snapshot(long index) {
+        Message.Builder snapshot = from(2, MsgSnap);
+        snapshot.getSnapshotBuilder().getMetadataBuilder().setTerm(term).setIndex(index);
+        return snapshot;
+    }
+
+    private static byte[] state(String... lines) throws IOException {
+        ReplicatedLines state = new ReplicatedLines((digest, index) -> {});
+        List.of(lines).forEach(line -> state.apply(0, ByteString.copyFromUtf8(line)));
+        ByteArrayOutputStream saved = new ByteArrayOutputStream();
+        state.save(saved);
+        return saved.toByteArray();
+    }
+}

@@ -1,0 +1,78 @@
+package dev.rafthttp.examples.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.rafthttp.raftpb.Entry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class StorageTest {
+    @TempDir
+    private Path directory;
+
+    @Test
+    void shouldLoseOnlyLastSyncWhenCrashInterruptsItAtAnyByte() throws IOException {
+        int synced = syncEntries(1, 1, 2, 3).length;
+        byte[] log = syncEntries(2, 2);
+
+        for (int length = synced; length <= log.length; length++) {
+            Files.write(directory.resolve("log"), Arrays.copyOf(log, length));
+            try (Storage storage = new Storage(directory)) {
+                assertThat(storage.lastIndex()).isEqualTo(length == log.length ? 2 : 3);
+                assertThat(storage.lastTerm()).isEqualTo(length == log.length ? 2 : 1);
+            }
+        }
+    }
+
+    @Test
+    void shouldLoadWhenPowerLossLeavesZerosAtTheEnd() throws IOException {
+        byte[] log = syncEntries(1, 1, 2, 3);
+        Files.write(directory.resolve("log"), Arrays.copyOf(log, log.length + 100));
+
+        try (Storage storage = new Storage(directory)) {
+            assertThat(storage.lastIndex()).isEqualTo(3);
+        }
+    }
+
+    @Test
+    void shouldFailToLoadWhenEarlierRecordIsDamaged() throws IOException {
+        int synced = syncEntries(1, 1, 2, 3).length;
+        byte[] log = syncEntries(1, 4);
+        log[synced / 2] ^= 1;
+        Files.write(directory.resolve("log"), log);
+
+        assertThatThrownBy(() -> new Storage(directory).close()).hasMessageContaining("is damaged");
+    }
+
+    @Test
+    void shouldKeepOnlyLatestSnapshotAndEntriesAfterIt() throws IOException {
+        syncEntries(1, 1, 2, 3);
+        try (Storage storage = new Storage(directory)) {
+            StateMachine state = new ReplicatedLines((digest, index) -> {});
+            storage.compact(1, state);
+            storage.compact(2, state);
+        }
+
+        try (Storage storage = new Storage(directory)) {
+            assertThat(storage.entriesAfter(2, 10)).extracting(Entry::getIndex).containsExactly(3L);
+            assertThat(storage.snapshots().list()).hasSize(1);
+            assertThat(storage.snapshotFile()).exists();
+        }
+    }
+
+    /** Opens the storage, syncs entries, and returns the log file. */
+    private byte[] syncEntries(long term, long... indexes) throws IOException {
+        try (Storage storage = new Storage(directory)) {
+            for (long index : indexes) {
+                storage.append(Entry.newBuilder().setTerm(term).setIndex(index).build());
+            }
+            storage.sync();
+        }
+        return Files.readAllBytes(directory.resolve("log"));
+    }
+}
