@@ -13,7 +13,8 @@ import java.util.concurrent.CompletionStage;
  * <ul>
  *   <li>Each task makes calls for about a millisecond, and delivers whatever has accumulated. Reports, votes,
  *       heartbeats and responses overtake entries. Those that arrive during a slow call are delivered before the task
- *       ends, for up to 100 ms, and so before the node's election timer.
+ *       ends, for up to 100 ms, and so before the node's election timer. An empty MsgApp is not a heartbeat in
+ *       this sense.
  *   <li>Messages wait in a queue for each peer and priority, which pauses their source when it is full: at 4,096
  *       messages or 4 MiB in the library, and at 32 MiB behind a sidecar. Proposals and the messages of groups wait in
  *       bounded backlogs, which drop instead. A queued message counts as delivered, and an exception from it is
