@@ -11,9 +11,10 @@ from dataclasses import dataclass, field
 VARIANTS = {
     "slow-disk": "Responds to an empty AppendEntries from memory, while earlier entries are still being written",
     "late-term": "Responds to a call after its write, with the term that it has by then",
-    "learner": "Has a fourth member that receives vote requests, but does not vote",
+    "learner": "Has another member that receives vote requests, but does not vote",
     "burst": "Appends an empty entry when it is elected, and sends all missing entries at once",
-    "one-by-one": "Has five members, and goes back by one entry after a rejection",
+    "five-voters": "Has five voters instead of three",
+    "one-by-one": "Has five voters, and goes back by one entry after a rejection",
 }
 
 HEARTBEAT_SECONDS = 0.02

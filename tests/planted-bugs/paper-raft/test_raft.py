@@ -13,7 +13,7 @@ import raftpb  # From examples/python-raft.
 from raft import Disk, Raft
 
 VARIANTS = set(os.environ.get("VARIANTS", "").split())
-VOTERS = "abcde" if "one-by-one" in VARIANTS else "abc"
+VOTERS = "abcde" if VARIANTS & {"five-voters", "one-by-one"} else "abc"
 NAMES = VOTERS + "f" if "learner" in VARIANTS else VOTERS
 
 

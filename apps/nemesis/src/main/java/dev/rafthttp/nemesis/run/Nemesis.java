@@ -60,6 +60,9 @@ public final class Nemesis {
     /** Passes a message to the current node of its recipient. Present only in a test cluster. */
     private volatile Optional<Consumer<RoutedMessage>> delivery = Optional.empty();
 
+    /** Empty in a relay. */
+    private volatile Set<MemberId> testClusterMembers = Set.of();
+
     // The seed and the steps of the last run. Guarded by the lock.
     private Optional<Long> seed = Optional.empty();
     private List<String> steps = List.of();
@@ -103,6 +106,7 @@ public final class Nemesis {
      */
     public void enableHistory(Set<MemberId> members, Consumer<RoutedMessage> delivery) {
         this.delivery = Optional.of(delivery);
+        testClusterMembers = Set.copyOf(members);
         safety.enableHistory(members);
         startTrace();
     }
@@ -159,9 +163,22 @@ public final class Nemesis {
     /** Returns the steps that this process can apply, with or without a way to restart nodes. */
     public List<Step> availableSteps(boolean canRestart) {
         return Stream.of(Step.values())
-                .filter(step -> step.needs() == Step.Needs.NETWORK
-                        || (delivery.isPresent() && (canRestart || step.needs() != Step.Needs.RESTARTS)))
+                .filter(step -> unmetNeed(step, canRestart).isEmpty())
                 .toList();
+    }
+
+    private Optional<String> unmetNeed(Step step, boolean canRestart) {
+        if (step.needs() != Step.Needs.NETWORK && delivery.isEmpty()) {
+            return Optional.of("a test cluster, not a relay");
+        }
+        if (step.needs() == Step.Needs.RESTARTS && !canRestart) {
+            return Optional.of("functions to kill and start a node");
+        }
+        long voters = testClusterMembers.stream().filter(membership.isVoter()).count();
+        if (step.needs() == Step.Needs.FIVE_VOTERS && voters < LateAcknowledgement.MIN_VOTERS) {
+            return Optional.of(LateAcknowledgement.MIN_VOTERS + " voters, but the cluster has " + voters);
+        }
+        return Optional.empty();
     }
 
     /** Announces one stop of a node: the next one, or the current one if it is not running. Others fail a run. */
@@ -214,11 +231,10 @@ public final class Nemesis {
      * @throws IllegalStateException if another run is in progress
      */
     public Verdict run(NemesisOptions options, Map<MemberId, String> names, Optional<NodeControl> control) {
-        List<Step> available = availableSteps(control.isPresent());
         for (Step step : options.steps()) {
-            if (!available.contains(step)) {
-                throw new IllegalArgumentException("cannot run step " + step.label() + ": it needs "
-                        + (delivery.isEmpty() ? "a test cluster, not a relay" : "functions to kill and start a node"));
+            Optional<String> need = unmetNeed(step, control.isPresent());
+            if (need.isPresent()) {
+                throw new IllegalArgumentException("cannot run step " + step.label() + ": it needs " + need.get());
             }
         }
         if (!running.tryLock()) {

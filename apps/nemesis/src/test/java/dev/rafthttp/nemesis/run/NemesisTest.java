@@ -14,6 +14,7 @@ import dev.rafthttp.safety.SafetyProperty;
 import dev.rafthttp.testkit.ExpectedErrors;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -65,7 +66,7 @@ class NemesisTest {
         assertThat(verdict.report()).containsPattern("^passed: \\d+ elections, [1-9]\\d+ commits");
         assertThat(verdict.steps())
                 .map(line -> Step.ofLabel(line.substring(0, line.indexOf(':'))))
-                .containsExactlyInAnyOrder(Step.values());
+                .containsExactlyInAnyOrderElementsOf(EnumSet.complementOf(EnumSet.of(Step.LATE_ACKNOWLEDGEMENT)));
         assertThat(verdict.steps().get(0)).startsWith("isolated-leader").doesNotContain("goal not reached");
         assertThat(directory).isEmptyDirectory();
     }
@@ -377,7 +378,35 @@ class NemesisTest {
 
         assertThat(cluster.nemesis.availableSteps(false))
                 .contains(Step.REPEATED_APPEND)
-                .doesNotContain(Step.RESTARTED_LEADER);
+                .doesNotContain(Step.RESTARTED_LEADER, Step.LATE_ACKNOWLEDGEMENT);
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> run(Step.LATE_ACKNOWLEDGEMENT))
+                .withMessageContaining("it needs 5 voters, but the cluster has 3");
+    }
+
+    @Test
+    void shouldReachGoalAndPassWhenReelectedLeaderIgnoresLateAcknowledgement() {
+        startFiveVoters();
+
+        Verdict verdict = run(ISOLATED_LEADER, Step.LATE_ACKNOWLEDGEMENT);
+
+        assertPasses(verdict);
+        assertThat(verdict.report()).doesNotContain("missed");
+    }
+
+    @Test
+    @ExpectedErrors("commit-quorum")
+    void shouldReportViolationWhenReelectedLeaderCountsLateAcknowledgement() {
+        startFiveVoters();
+        cluster.countsOldAcknowledgements = true;
+
+        assertFails(run(ISOLATED_LEADER, Step.LATE_ACKNOWLEDGEMENT), Outcome.VIOLATION, "commit-quorum violated");
+    }
+
+    private void startFiveVoters() {
+        cluster.close();
+        cluster = new ScriptedCluster(directory, "a", "b", "c", "d", "e");
+        cluster.enableHistory();
     }
 
     @Test

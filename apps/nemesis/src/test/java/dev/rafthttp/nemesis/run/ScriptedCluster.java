@@ -57,6 +57,7 @@ final class ScriptedCluster implements RunClock, AutoCloseable {
 
     UnaryOperator<Message.Builder> alteration = message -> message;
     boolean countsOldVotes;
+    boolean countsOldAcknowledgements;
     boolean alwaysTruncates;
 
     /** What a restart does to a node's stored state. */
@@ -282,7 +283,9 @@ final class ScriptedCluster implements RunClock, AutoCloseable {
             if (message.getTerm() > term) {
                 enter(message.getTerm());
             }
-            boolean isStale = message.getTerm() < term && !(countsOldVotes && message.getType() == MsgVoteResp);
+            boolean ignoresTerm = (countsOldVotes && message.getType() == MsgVoteResp)
+                    || (countsOldAcknowledgements && message.getType() == MsgAppResp && isLeader);
+            boolean isStale = message.getTerm() < term && !ignoresTerm;
             if (isStale || message.getReject()) {
                 return;
             }
@@ -290,7 +293,7 @@ final class ScriptedCluster implements RunClock, AutoCloseable {
                 case MsgVote -> considerVote(message);
                 case MsgVoteResp -> isLeader |= votes.add(message.getFrom()) && votes.size() >= votesToWin;
                 case MsgApp -> append(message);
-                default -> matched.merge(message.getFrom(), (int) message.getIndex(), Math::max);
+                default -> matched.merge(message.getFrom(), (int) Math.min(message.getIndex(), lastIndex()), Math::max);
             }
         }
 

@@ -48,6 +48,7 @@ class PythonRaftIT extends RaftStoreChecks {
                         "python/early-apply",
                         "paper/figure-8-burst",
                         "paper/leader-no-store",
+                        "paper/late-acknowledgement",
                         "paper/combined")
                 .env("RAFTHTTP", Jvm.launcher(directory, List.of()))
                 .timeout(Duration.ofMinutes(15))
