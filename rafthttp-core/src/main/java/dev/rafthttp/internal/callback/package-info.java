@@ -1,4 +1,4 @@
-/** Wrappers of an application's callback and snapshot sources. They run the callback on its own executor, and detect mistakes. */
+/** Runs an application's callback on its executor, detects misuse, and contains the failures of snapshot sources. */
 @NullMarked
 package dev.rafthttp.internal.callback;
 

@@ -24,7 +24,7 @@ import java.util.function.Predicate;
 /**
  * One application of {@link Step#LATE_ACKNOWLEDGEMENT}. Confined to the run's thread.
  *
- * <p>A leader that ignores the term of a response mistakes an old acknowledgement of index <i>n</i> for an
+ * <p>A leader that ignores the term of a response treats an old acknowledgement of index <i>n</i> as an
  * acknowledgement of its current entries. That is wrong only if its log was truncated below <i>n</i> in between, and is
  * detectable only if the acknowledgement completes a majority. The step needs five voters, because the others must elect
  * a successor without the leader and that follower.
