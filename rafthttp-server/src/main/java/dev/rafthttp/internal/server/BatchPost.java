@@ -104,10 +104,11 @@ final class BatchPost {
                             Protocol.ACK, ack.delivered() + " " + ack.rejected() + " " + ack.linkHeartbeats());
                     boolean hasBody = !ack.droppedGroups().isEmpty();
                     int consumed = hasBody ? HttpServletResponse.SC_OK : HttpServletResponse.SC_NO_CONTENT;
-                    response.setStatus(result.isConsumed() ? consumed : HttpServletResponse.SC_ACCEPTED);
+                    int status = result.isConsumed() ? consumed : HttpServletResponse.SC_ACCEPTED;
                     if (!hasBody) {
-                        Exchanges.complete(exchange);
+                        Exchanges.respond(exchange, status);
                     } else {
+                        response.setStatus(status);
                         response.setContentType(Protocol.OCTETS);
                         Exchanges.respond(exchange, ack.encodeGroups(), () -> Exchanges.complete(exchange));
                     }

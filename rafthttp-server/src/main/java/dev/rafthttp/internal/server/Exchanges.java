@@ -3,6 +3,7 @@ package dev.rafthttp.internal.server;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.http.AcceptedEndPoint;
+import dev.rafthttp.internal.http.ConnectionLimiter;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -12,7 +13,9 @@ import java.util.concurrent.Executor;
 import org.eclipse.jetty.ee11.servlet.ServletContextRequest;
 import org.eclipse.jetty.http.HttpVersion;
 import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.EofException;
+import org.eclipse.jetty.io.IdleTimeout;
 import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -65,6 +68,13 @@ final class Exchanges {
         return ServletContextRequest.getServletContextRequest(exchange.getRequest());
     }
 
+    /** Sends a response without a body, and completes the exchange. May be called from any thread. */
+    static void respond(AsyncContext exchange, int status) {
+        ((HttpServletResponse) exchange.getResponse()).setStatus(status);
+        restartIdleTimeout(exchange);
+        complete(exchange);
+    }
+
     /**
      * Writes a complete response asynchronously. May be called from any thread.
      *
@@ -94,10 +104,23 @@ final class Exchanges {
                 throw e;
             }
         };
+        restartIdleTimeout(exchange);
         response(exchange).write(isLast, content, Callback.from(InvocationType.NON_BLOCKING, guarded, failure -> {
             LOG.debug("failed to write response", failure);
             guarded.run();
         }));
+    }
+
+    /**
+     * Gives a response the whole idle timeout. Jetty counts the wait for Raft or the disk as idle time. It ignores an
+     * expiry during that wait, but fails a write that has only just begun.
+     */
+    private static void restartIdleTimeout(AsyncContext exchange) {
+        EndPoint connection =
+                core(exchange).getConnectionMetaData().getConnection().getEndPoint();
+        if (ConnectionLimiter.outermost(connection) instanceof IdleTimeout socket) {
+            socket.notIdle();
+        }
     }
 
     /**

@@ -133,8 +133,7 @@ final class MessagePost implements ContentReader.Sink {
 
     private void respondAccepted() {
         charge.close();
-        ((HttpServletResponse) exchange.getResponse()).setStatus(HttpServletResponse.SC_NO_CONTENT);
-        Exchanges.complete(exchange);
+        Exchanges.respond(exchange, HttpServletResponse.SC_NO_CONTENT);
     }
 
     @Override

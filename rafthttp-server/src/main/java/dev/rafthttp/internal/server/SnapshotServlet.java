@@ -91,8 +91,7 @@ final class SnapshotServlet extends HttpServlet {
 
     private void respond(AsyncContext exchange, @Nullable Throwable failure) {
         if (failure == null) {
-            ((HttpServletResponse) exchange.getResponse()).setStatus(HttpServletResponse.SC_NO_CONTENT);
-            Exchanges.complete(exchange);
+            Exchanges.respond(exchange, HttpServletResponse.SC_NO_CONTENT);
         } else if (Failures.cause(failure).getCause() instanceof CustomResponse response) {
             Exchanges.respond(exchange, response);
         } else {

@@ -113,21 +113,21 @@ final class UploadServlet extends HttpServlet {
             }
             HttpServletResponse response = (HttpServletResponse) exchange.getResponse();
             if (result instanceof Accepted accepted) {
-                response.setStatus(HttpServletResponse.SC_CREATED);
                 response.setHeader("Location", UploadHeaders.location(accepted.id()));
                 response.setHeader(UploadHeaders.OFFSET, Long.toString(accepted.offset()));
                 response.setHeader(UploadHeaders.DIGEST, accepted.digest());
                 if (!accepted.encodings().isEmpty()) {
                     response.setHeader(UploadHeaders.ACCEPT_ENCODING, String.join(", ", accepted.encodings()));
                 }
+                Exchanges.respond(exchange, HttpServletResponse.SC_CREATED);
+            } else if (result == Status.DONE) {
+                Exchanges.respond(exchange, HttpServletResponse.SC_NO_CONTENT);
             } else {
-                response.setStatus(
-                        result == Status.DONE ? HttpServletResponse.SC_NO_CONTENT : HttpServletResponse.SC_ACCEPTED);
                 if (result == Status.WAITING) {
                     response.setHeader(UploadHeaders.COMPLETE, UploadHeaders.TRUE);
                 }
+                Exchanges.respond(exchange, HttpServletResponse.SC_ACCEPTED);
             }
-            Exchanges.complete(exchange);
         } catch (RuntimeException e) {
             // The request was aborted before the result was available. The upload itself continues.
             LOG.debug("request already completed after a connection failure", e);

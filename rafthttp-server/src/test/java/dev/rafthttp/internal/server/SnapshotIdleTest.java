@@ -9,7 +9,11 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.TestReceiver;
 import dev.rafthttp.spi.FileSnapshotStore;
+import java.io.IOException;
 import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -17,10 +21,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
+import org.eclipse.jetty.io.ManagedSelector;
+import org.eclipse.jetty.io.SocketChannelEndPoint;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,11 +40,7 @@ class SnapshotIdleTest {
     @TempDir
     private Path directory;
 
-    private URI url = URI.create("http://127.0.0.1");
-
-    @BeforeEach
-    void start() throws Exception {
-        ServerConnector connector = new ServerConnector(server);
+    private URI start(ServerConnector connector) throws Exception {
         connector.setHost("127.0.0.1");
         connector.setIdleTimeout(IDLE_MILLIS);
         server.addConnector(connector);
@@ -47,7 +48,7 @@ class SnapshotIdleTest {
         member.servlets().addRaftPathsTo(context);
         server.setHandler(context);
         server.start();
-        url = URI.create("http://127.0.0.1:" + connector.getLocalPort());
+        return URI.create("http://127.0.0.1:" + connector.getLocalPort());
     }
 
     @AfterEach
@@ -58,22 +59,52 @@ class SnapshotIdleTest {
 
     @Test
     void shouldRespondWhenStoringOutlastsIdleTimeout() throws Exception {
+        assertThat(postToSlowStore(start(new ServerConnector(server)))).isEqualTo(204);
+    }
+
+    @Test
+    void shouldRespondWhenIdleTimerFiresDuringResponse() throws Exception {
+        ServerConnector connector = new ServerConnector(server) {
+            @Override
+            protected SocketChannelEndPoint newEndPoint(
+                    SocketChannel channel, ManagedSelector selector, SelectionKey key) {
+                // Without a scheduler, the idle timer fires only where the test makes it.
+                SocketChannelEndPoint endPoint = new SocketChannelEndPoint(channel, selector, key, null) {
+                    private volatile boolean expired;
+
+                    @Override
+                    public boolean flush(ByteBuffer... buffers) throws IOException {
+                        // Jetty handles an expiry on another thread. Let that thread win the race with this write.
+                        expired = expired || checkIdleTimeout() == 0;
+                        return !expired && super.flush(buffers);
+                    }
+                };
+                endPoint.setIdleTimeout(getIdleTimeout());
+                return endPoint;
+            }
+        };
+
+        assertThat(postToSlowStore(start(connector))).isEqualTo(204);
+    }
+
+    /** Posts a snapshot whose storing ends between two expiries of the idle timeout, and returns the status. */
+    private int postToSlowStore(URI url) throws IOException {
         member.snapshots = new TestReceiver(directory, (snapshot, data) -> {
             new CompletableFuture<Void>()
-                    .completeOnTimeout(null, 2 * IDLE_MILLIS, TimeUnit.MILLISECONDS)
+                    .completeOnTimeout(null, IDLE_MILLIS * 3 / 2, TimeUnit.MILLISECONDS)
                     .join();
             return RaftCallback.ACCEPTED;
         });
         try (DialingPeer peer = new DialingPeer(url)) {
             peer.send(withLength(BODY.length).bytes());
             peer.send(BODY);
-
-            assertThat(peer.readResponse().status()).isEqualTo(204);
+            return peer.readResponse().status();
         }
     }
 
     @Test
     void shouldDiscardSnapshotWhenSenderStalls() throws Exception {
+        URI url = start(new ServerConnector(server));
         member.snapshots = new FileSnapshotStore(directory);
         try (DialingPeer peer = new DialingPeer(url)) {
             peer.send(withLength(BODY.length).bytes());
