@@ -113,7 +113,8 @@ final class Exchanges {
 
     /**
      * Gives a response the whole idle timeout. Jetty counts the wait for Raft or the disk as idle time. It ignores an
-     * expiry during that wait, but fails a write that has only just begun.
+     * expiry during that wait, but fails a write that has only just begun. A timer that is already running can still
+     * do that, and the sender then reports a failure.
      */
     private static void restartIdleTimeout(AsyncContext exchange) {
         EndPoint connection =
