@@ -5,6 +5,7 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level %logger{20} %msg%n</pattern>
     </encoder>
   </appender>
+  <logger name="org.eclipse.jetty" level="ERROR"/>
   <root level="${RAFTHTTP_LOG_LEVEL:-ERROR}">
     <appender-ref ref="STDERR"/>
   </root>

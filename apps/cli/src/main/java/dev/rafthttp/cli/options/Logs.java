@@ -129,18 +129,8 @@ public final class Logs {
         root.detachAndStopAllAppenders();
         root.addAppender(appender);
         root.setLevel(level);
-        context.getLogger("org.eclipse.jetty").setLevel(jettyLevel(level));
-    }
-
-    /**
-     * Returns the level for Jetty's loggers, which is WARN or higher unless tracing. Jetty logs component lifecycle
-     * events at INFO and every I/O operation at DEBUG.
-     */
-    private static Level jettyLevel(Level level) {
-        if (level.equals(Level.TRACE)) {
-            return Level.TRACE;
-        }
-        return level.isGreaterOrEqual(Level.WARN) ? level : Level.WARN;
+        // Below WARN, Jetty logs every request and buffer, which would reveal the API token and the entries.
+        context.getLogger("org.eclipse.jetty").setLevel(level.isGreaterOrEqual(Level.WARN) ? level : Level.WARN);
     }
 
     /**

@@ -12,6 +12,7 @@ import ch.qos.logback.core.spi.FilterReply;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -88,6 +89,18 @@ class LogsTest {
         assertThat(result.stderr().lines()).singleElement().asString().endsWith("WARN  [main] early wrong");
         assertThat(result.stdout()).isEmpty();
         assertThat(result.status()).isZero();
+    }
+
+    @Test
+    void shouldLogOnlyWarningsOfJettyAtLowestLevel(@TempDir Path directory) throws Exception {
+        Path token = Files.writeString(directory.resolve("token"), "PLANTED");
+
+        Command.Result result = Jvm.rafthttp(List.of(
+                        "status", "--log-level=trace", "--node=" + FreeUrls.next(), "--node-token-file=" + token))
+                .run();
+
+        assertThat(result.status()).isOne();
+        assertThat(result.stderr()).doesNotContain("PLANTED", "o.e.j");
     }
 
     @ParameterizedTest
