@@ -27,6 +27,7 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Exports the transport metrics listed in docs/reference/metrics.md to Prometheus. Thread-safe.
@@ -46,18 +47,18 @@ public final class PrometheusMetrics implements MultiCollector {
      * Creates and registers a collector. A registry can contain only one such collector, so transports that use the
      * same registry must share the collector.
      *
-     * @throws IllegalArgumentException if the registry already has one of these metrics
+     * @throws IllegalArgumentException if the registry already has such a collector
      */
     public static PrometheusMetrics in(PrometheusRegistry registry) {
         PrometheusMetrics metrics = new PrometheusMetrics();
-        // Depending on its version, the registry would notice a duplicate only by failing every scrape.
-        MetricSnapshots duplicates = registry.scrape(metrics.getPrometheusNames()::contains);
-        if (duplicates.size() > 0) {
-            throw new IllegalArgumentException("cannot register a duplicate of the metric "
-                    + duplicates.get(0).getMetadata().getName()
-                    + "; call PrometheusMetrics.in once for each registry, and share the result");
+        try {
+            registry.register(metrics);
+        } catch (IllegalArgumentException | IllegalStateException e) {
+            throw new IllegalArgumentException(
+                    "cannot register duplicate metrics; call PrometheusMetrics.in once for each registry, and share the"
+                            + " result",
+                    e);
         }
-        registry.register(metrics);
         return metrics;
     }
 
@@ -142,5 +143,19 @@ public final class PrometheusMetrics implements MultiCollector {
         return Stream.of(Metric.values())
                 .map(metric -> metadata(metric).getPrometheusName())
                 .toList();
+    }
+
+    /**
+     * Returns true for every instance of this class, so that a registry rejects a second one. Newer registries do not
+     * compare the names, and would instead fail every scrape.
+     */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof PrometheusMetrics;
+    }
+
+    @Override
+    public int hashCode() {
+        return PrometheusMetrics.class.hashCode();
     }
 }

@@ -1,6 +1,7 @@
 package dev.rafthttp.metrics.export;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
@@ -16,6 +17,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
+import io.prometheus.metrics.model.registry.Collector;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.DataPointSnapshot;
@@ -242,5 +244,24 @@ class PrometheusMetricsTest {
         assertThatThrownBy(() -> PrometheusMetrics.in(registry))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("duplicate");
+    }
+
+    @Test
+    void shouldRegisterAgainWhenUnregistered() {
+        registry.unregister(metrics);
+
+        PrometheusMetrics.in(registry);
+
+        assertThat(registry.scrape()).isNotEmpty();
+    }
+
+    @Test
+    void shouldNotRunCollectorsOfApplicationWhenRegistering() {
+        PrometheusRegistry starting = new PrometheusRegistry();
+        starting.register((Collector) () -> {
+            throw new IllegalStateException("the application has not started");
+        });
+
+        assertThatCode(() -> PrometheusMetrics.in(starting)).doesNotThrowAnyException();
     }
 }
