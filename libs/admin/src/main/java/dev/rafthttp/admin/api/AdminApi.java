@@ -94,7 +94,6 @@ public final class AdminApi implements AutoCloseable {
         Handler all =
                 new ReaderLimit(ApiSettings.MAX_READERS, new Router(version, endpoints), Tap.PATH, EventsApi.PATH);
         server = new ApiServer(settings, all, ApiSettings.MAX_CONNECTIONS, threads);
-        instruments.metrics().addCertificates(() -> server.tlsStatus().expiry());
     }
 
     private List<TlsStatus> tls() {
@@ -119,6 +118,8 @@ public final class AdminApi implements AutoCloseable {
     public void start() {
         health.start();
         server.start();
+        // The server loads its certificate when it starts.
+        instruments.metrics().addCertificates(() -> server.tlsStatus().expiry());
     }
 
     /** Marks the service as not ready and emits the {@code draining} event. */
