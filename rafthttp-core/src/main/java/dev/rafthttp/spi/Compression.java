@@ -11,10 +11,10 @@ import java.nio.ByteBuffer;
  * lock, and is never closed during a call.
  *
  * <p>Buffers may be direct or on the heap, and input buffers may be read-only. Each call must advance the positions of
- * both buffers.
+ * both buffers. An exception fails only its stream or snapshot, except one from {@code close}, which is only logged.
  */
 public interface Compression {
-    /** Returns the lowercase HTTP token that identifies the algorithm during negotiation. */
+    /** Returns the lowercase HTTP token that identifies the algorithm during negotiation. Called once. */
     String name();
 
     /** Creates a compressor for one stream. */

@@ -14,6 +14,7 @@ import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.TransportStatus;
+import dev.rafthttp.internal.callback.GuardedCompression;
 import dev.rafthttp.internal.config.Capacities;
 import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.config.Timers;
@@ -505,7 +506,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * @param algorithm for example {@code new ZstdCompression()} from {@code rafthttp-zstd}
          */
         public Builder compression(Compression algorithm) {
-            compression = requireNonNull(algorithm, "algorithm");
+            compression = new GuardedCompression(requireNonNull(algorithm, "algorithm"));
             return this;
         }
 

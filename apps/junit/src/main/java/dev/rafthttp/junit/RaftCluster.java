@@ -51,7 +51,7 @@ public final class RaftCluster extends RaftNetwork implements AutoCloseable {
         RaftCluster cluster = new RaftCluster(List.of(members));
         try {
             cluster.sidecars.start();
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             cluster.sidecars.close();
             throw e;
         }

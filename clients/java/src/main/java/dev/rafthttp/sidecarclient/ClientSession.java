@@ -145,7 +145,7 @@ final class ClientSession {
             end(e);
         } catch (Exception e) {
             end(e);
-        } catch (Error e) {
+        } catch (Throwable e) {
             Reports.LOG.error("the session with the sidecar failed", e);
             end(new IOException(e));
         }

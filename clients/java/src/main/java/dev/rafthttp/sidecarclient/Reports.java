@@ -66,7 +66,7 @@ final class Reports implements Executor {
         current = Thread.currentThread();
         try {
             Interrupts.runUserCode(report);
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             if (FatalErrors.isFatal(e)) {
                 throw e;
             }

@@ -113,7 +113,7 @@ final class SessionInbox implements Dispatcher.Handler {
             // Keep no reference to the message, which a stalled group would retain.
             String description = describe(envelope);
             return accepted.exceptionallyCompose(failure -> failed(description, Failures.cause(failure)));
-        } catch (Exception | Error e) {
+        } catch (Throwable e) {
             return failed(describe(envelope), e);
         }
     }

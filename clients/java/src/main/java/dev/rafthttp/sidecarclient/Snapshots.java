@@ -246,7 +246,7 @@ final class Snapshots {
             Throwable rejection = null;
             try {
                 session.await(receive(session, offer, data));
-            } catch (Exception | Error e) {
+            } catch (Throwable e) {
                 session.checkSuspension();
                 rejection = e;
                 if (Failures.cause(e) instanceof RemovedMemberException) {
@@ -305,7 +305,7 @@ final class Snapshots {
             file.write(data, data.size);
             return file.passToReceiver(snapshot, raft)
                     .whenCompleteAsync((done, failure) -> file.discard(), context.threads());
-        } catch (IOException | RuntimeException | Error e) {
+        } catch (Throwable e) {
             file.discard();
             throw e;
         }
@@ -328,7 +328,7 @@ final class Snapshots {
         context.threads().execute(() -> {
             try {
                 task.run();
-            } catch (Exception | Error e) {
+            } catch (Throwable e) {
                 session.checkSuspension();
                 transfer.completeExceptionally(Failures.cause(e));
             }

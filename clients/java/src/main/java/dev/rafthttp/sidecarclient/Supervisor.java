@@ -38,7 +38,7 @@ final class Supervisor {
     void run(Runnable task) {
         try {
             task.run();
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             stopWhenHeapAllows(e);
             throw e;
         }

@@ -435,7 +435,7 @@ final class PeerTable implements PeerRegistry {
             return config.remotePolicy()
                     .map(policy -> Interrupts.callUserCode(() -> policy.allows(id, urls)))
                     .orElseGet(() -> !removed.contains(id));
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             FatalErrors.report(e);
             remoteLog.error("remote policy failed; rejecting member {}", id, e);
             return false;

@@ -105,7 +105,7 @@ final class Prober {
         try {
             inFlight = true;
             sendProbe(url, interval);
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             inFlight = false;
             LOG.error("failed to probe peer {} at {}", peer.id(), url, e);
         }

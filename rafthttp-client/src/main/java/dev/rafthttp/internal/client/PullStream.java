@@ -164,7 +164,7 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
             listener.opened();
         } catch (RaftTransportException e) {
             close(e);
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             // Handle the exception here, because Jetty would swallow it and leave the stream open.
             LOG.error("unexpected error on the {} stream from peer {} at {}", type.label(), peer.id(), url, e);
             close(e);
@@ -212,7 +212,7 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
             boolean proceed = receiver.receive(buffer);
             count(before - buffer.remaining());
             return proceed;
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             closeOnError(e);
             throw e;
         }
@@ -234,7 +234,7 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
             if (receiver != null) {
                 receiver.end();
             }
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             closeOnError(e);
             throw e;
         }

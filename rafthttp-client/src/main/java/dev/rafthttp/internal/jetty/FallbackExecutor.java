@@ -74,7 +74,7 @@ final class FallbackExecutor implements Executor {
                 // Jetty's tasks also set timers, whose scheduler may have stopped. Their connections close with their
                 // server.
                 LOG.debug("a task could not continue because its scheduler has stopped", stopped);
-            } catch (RuntimeException | Error e) {
+            } catch (Throwable e) {
                 LOG.error("task failed after the thread pool had stopped", e);
             }
         }

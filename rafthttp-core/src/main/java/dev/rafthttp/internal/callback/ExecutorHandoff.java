@@ -93,7 +93,7 @@ public final class ExecutorHandoff implements Handoff {
             try {
                 Objects.requireNonNull(method.call(), "RaftCallback.process returned null")
                         .whenComplete(this::complete);
-            } catch (Exception | Error e) {
+            } catch (Throwable e) {
                 result.completeExceptionally(e);
             }
             isProcessingSnapshot = false;

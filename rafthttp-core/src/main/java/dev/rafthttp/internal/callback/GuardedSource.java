@@ -52,7 +52,7 @@ public final class GuardedSource {
     private static <T> T call(String problem, Interrupts.Call<T, IOException> method) throws IOException {
         try {
             return Interrupts.callUserCode(method);
-        } catch (IOException | RuntimeException | Error e) {
+        } catch (Throwable e) {
             // The message of a FileSystemException may be only a path.
             throw e instanceof IOException io && e.getMessage() != null && !(e instanceof FileSystemException)
                     ? io

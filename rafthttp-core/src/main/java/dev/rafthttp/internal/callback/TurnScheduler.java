@@ -176,7 +176,7 @@ final class TurnScheduler {
             submitter = Thread.currentThread();
             try {
                 executor.execute(this);
-            } catch (RuntimeException | Error e) {
+            } catch (Throwable e) {
                 FatalErrors.report(e);
                 // An executor that cannot start a thread may have queued the task all the same.
                 return isDecided.compareAndSet(false, true) ? "rejected a task (" + e + ")" : null;

@@ -6,7 +6,6 @@ import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.memory.MemoryBudget;
-import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.spi.Compression;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -132,12 +131,7 @@ public final class BlockReader implements AutoCloseable {
         // Allocate one extra byte in order to detect output that exceeds the limit.
         ByteBuffer output = outputs.acquire(limit + 1);
         try {
-            boolean wasInterrupted = Interrupts.isSet();
-            try {
-                decompressor.decompress(payload, output);
-            } finally {
-                Interrupts.restore(wasInterrupted);
-            }
+            decompressor.decompress(payload, output);
         } catch (IOException e) {
             throw new CorruptFrameException(blockOffset, "cannot decompress block: " + e.getMessage(), e);
         }

@@ -49,7 +49,7 @@ public final class Listeners implements TransportListener {
         boolean wasInterrupted = Interrupts.isSet();
         try {
             call.run();
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             failed(e);
         } finally {
             Interrupts.restore(wasInterrupted);
@@ -57,6 +57,7 @@ public final class Listeners implements TransportListener {
     }
 
     private void failed(Throwable failure) {
+        Interrupts.setIfThrown(failure);
         log.error("listener threw an exception", failure);
     }
 
@@ -78,7 +79,7 @@ public final class Listeners implements TransportListener {
                 boolean wasInterrupted = Interrupts.isSet();
                 try {
                     each.onEvent(event);
-                } catch (RuntimeException | Error e) {
+                } catch (Throwable e) {
                     failed(e);
                 } finally {
                     Interrupts.restore(wasInterrupted);
@@ -94,7 +95,7 @@ public final class Listeners implements TransportListener {
                     if (each instanceof InternalListener internal) {
                         internal.onEvent(event);
                     }
-                } catch (RuntimeException | Error e) {
+                } catch (Throwable e) {
                     failed(e);
                 } finally {
                     Interrupts.restore(wasInterrupted);
@@ -108,7 +109,7 @@ public final class Listeners implements TransportListener {
                 boolean wasInterrupted = Interrupts.isSet();
                 try {
                     each.sent(lane, type, messages, bytes);
-                } catch (RuntimeException | Error e) {
+                } catch (Throwable e) {
                     failed(e);
                 } finally {
                     Interrupts.restore(wasInterrupted);
@@ -122,7 +123,7 @@ public final class Listeners implements TransportListener {
                 boolean wasInterrupted = Interrupts.isSet();
                 try {
                     each.received(lane, type, messages, bytes);
-                } catch (RuntimeException | Error e) {
+                } catch (Throwable e) {
                     failed(e);
                 } finally {
                     Interrupts.restore(wasInterrupted);

@@ -154,7 +154,7 @@ public final class RaftReports {
     private void run(String description, Runnable report) {
         try {
             Interrupts.runUserCode(report);
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             log.error("Raft callback failed while reporting that {}", description, e);
             FatalErrors.report(e);
         }

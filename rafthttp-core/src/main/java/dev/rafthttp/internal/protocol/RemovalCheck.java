@@ -24,7 +24,8 @@ public final class RemovalCheck implements Predicate<MemberId> {
         boolean wasInterrupted = Interrupts.isSet();
         try {
             return raft.isIdRemoved(id);
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
+            Interrupts.setIfThrown(e);
             FatalErrors.report(e);
             log.error("isIdRemoved failed for member {}; assuming the member has not been removed", id, e);
             return false;

@@ -254,7 +254,7 @@ final class InboundUpload {
                 end(lost(), true);
                 responder.accept(Status.DONE);
             }
-        } catch (IOException | RuntimeException | Error e) {
+        } catch (Throwable e) {
             failOnDisk(e);
             responder.accept(result);
         }
@@ -410,7 +410,7 @@ final class InboundUpload {
             sender.posts().countReceived(message);
             owner.execute(() -> beginWait(staged));
             outcome = staged.deliver(sender.posts(), attachment, new Envelope(sender.id(), group, message), inline);
-        } catch (IOException | RuntimeException | Error e) {
+        } catch (Throwable e) {
             outcome = CompletableFuture.failedStage(e);
         }
         outcome.whenComplete((done, failure) -> owner.execute(() -> {
@@ -613,7 +613,7 @@ final class InboundUpload {
                         then.run();
                     }
                 });
-            } catch (IOException | RuntimeException | Error e) {
+            } catch (Throwable e) {
                 // If the upload is completing, handOver() detects and reports the sync failure.
                 owner.execute(() -> {
                     if (isIncomplete()) {

@@ -98,7 +98,7 @@ public final class SnapshotSender {
                     : CompletableFuture.supplyAsync(
                                     () -> SnapshotSender.<Boolean>unsent(source, e), environment.executor())
                             .thenCompose(failed -> failed);
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
             unreserve(group);
             throw e;
         }
@@ -293,7 +293,7 @@ public final class SnapshotSender {
                                         : () -> outcome.completeExceptionally(Failures.cause(failure))));
             } catch (RaftTransportException e) {
                 fail(e);
-            } catch (RuntimeException | Error e) {
+            } catch (Throwable e) {
                 // Always report the failure, because Raft stops sending to the peer until it learns the snapshot's
                 // outcome.
                 fail(new PeerUnreachableException(

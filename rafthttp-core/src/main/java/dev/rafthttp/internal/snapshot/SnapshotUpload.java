@@ -211,7 +211,7 @@ final class SnapshotUpload implements SnapshotTransfer {
                 if (state != State.DONE) {
                     event.run();
                 }
-            } catch (RuntimeException | Error e) {
+            } catch (Throwable e) {
                 FatalErrors.report(e);
                 fail(error(Failures.brief(e), e));
             }

@@ -62,7 +62,7 @@ final class SourceReader {
                 task.run();
             } catch (IOException e) {
                 onFailure.accept(e);
-            } catch (RuntimeException | Error e) {
+            } catch (Throwable e) {
                 onFailure.accept(new IOException("cannot read snapshot data: " + Failures.brief(e), e));
             }
         });

@@ -148,7 +148,7 @@ public final class StagedSnapshot {
                     snapshot, stored -> posts.requireNode(attachment, stored).processSnapshot(stored));
         } catch (IOException e) {
             return CompletableFuture.failedStage(SnapshotRejectedException.notSaved(e));
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             return CompletableFuture.failedStage(e);
         }
     }
@@ -167,7 +167,7 @@ public final class StagedSnapshot {
     private static CompletionStage<Void> process(RaftCallback raft, Envelope snapshot) {
         try {
             return Interrupts.callUserCode(() -> raft.process(snapshot));
-        } catch (Exception | Error e) {
+        } catch (Throwable e) {
             return CompletableFuture.failedStage(e);
         }
     }

@@ -80,7 +80,9 @@ public final class StagingDirectory {
     private static <T> T callReceiver(String name, Interrupts.Call<T, IOException> method) throws IOException {
         try {
             return Interrupts.callUserCode(method);
-        } catch (RuntimeException | Error e) {
+        } catch (IOException e) {
+            throw e;
+        } catch (Throwable e) {
             FatalErrors.report(e);
             throw new IOException("SnapshotReceiver." + name + " failed: " + Failures.brief(e), e);
         }

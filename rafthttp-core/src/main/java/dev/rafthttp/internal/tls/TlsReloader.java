@@ -2,6 +2,7 @@ package dev.rafthttp.internal.tls;
 
 import dev.rafthttp.TlsStatus;
 import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.Log;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Scheduler;
@@ -170,7 +171,8 @@ public final class TlsReloader {
     private void notifyWatcher(Consumer<TlsMaterial> watcher) {
         try {
             watcher.accept(material);
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
+            FatalErrors.report(e);
             LOG.error("failed to apply TLS changes to open connections", e);
         }
     }

@@ -57,11 +57,24 @@ public final class Interrupts {
         }
     }
 
+    /**
+     * Sets the flag if user code has cleared it by throwing {@link InterruptedException}, which Kotlin and Scala can do
+     * from any method. Call before {@link #restore}.
+     */
+    public static void setIfThrown(Throwable failure) {
+        if (failure instanceof InterruptedException) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
     /** Calls user code, and then {@linkplain #restore restores} the flag. */
     public static <T, E extends Exception> T callUserCode(Call<T, E> code) throws E {
         boolean wasSet = isSet();
         try {
             return code.call();
+        } catch (Throwable e) {
+            setIfThrown(e);
+            throw e;
         } finally {
             restore(wasSet);
         }
@@ -72,6 +85,9 @@ public final class Interrupts {
         boolean wasSet = isSet();
         try {
             task.run();
+        } catch (Throwable e) {
+            setIfThrown(e);
+            throw e;
         } finally {
             restore(wasSet);
         }
@@ -85,7 +101,7 @@ public final class Interrupts {
         boolean interrupted = Thread.interrupted();
         try {
             task.run();
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
             for (Throwable cause = e; cause != null; cause = cause.getCause()) {
                 interrupted |= cause instanceof InterruptedException;
             }

@@ -49,7 +49,7 @@ public final class LimitedExecutor implements Executor {
         for (Runnable task = next(); task != null; task = next()) {
             try {
                 Interrupts.runUserCode(task);
-            } catch (RuntimeException | Error e) {
+            } catch (Throwable e) {
                 FatalErrors.report(e);
                 LOG.error("unexpected error in a task", e);
             }

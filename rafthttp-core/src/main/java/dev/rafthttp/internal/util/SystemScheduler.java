@@ -84,7 +84,7 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
             if (!closed) {
                 Interrupts.runAsOwner(task);
             }
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             FatalErrors.report(e);
             LOG.error("unexpected error in a scheduled task", e);
         }

@@ -38,6 +38,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.testkit.Undeclared;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -86,11 +87,6 @@ class FailureTest {
                 FailureTest.class.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
                     throw failure;
                 }));
-    }
-
-    @SuppressWarnings("unchecked")
-    private static <E extends Throwable> void sneakyThrow(Throwable failure) throws E {
-        throw (E) failure;
     }
 
     private Peer peer(PeerListener metrics, RelayHooks coupler, Executor executor) {
@@ -214,12 +210,12 @@ class FailureTest {
 
             @Override
             public void write(ByteBuffer piece, WriteCompletion completion) {
-                FailureTest.<RuntimeException>sneakyThrow(failure);
+                Undeclared.raise(failure);
             }
 
             @Override
             public void close(Throwable cause) {
-                FailureTest.<RuntimeException>sneakyThrow(failure);
+                Undeclared.raise(failure);
             }
         };
         attach(peer, broken, new MessageEncoder());
@@ -280,12 +276,12 @@ class FailureTest {
         attach(peer, new ScriptedSink(), new FrameEncoder() {
             @Override
             public void encode(Message message, FrameBuffer out) {
-                FailureTest.<RuntimeException>sneakyThrow(failure);
+                Undeclared.raise(failure);
             }
 
             @Override
             public void encodeLinkHeartbeat(FrameBuffer out) {
-                FailureTest.<RuntimeException>sneakyThrow(failure);
+                Undeclared.raise(failure);
             }
         });
         send(peer, heartbeat(1));
@@ -305,7 +301,7 @@ class FailureTest {
     @FieldSource("FAILURES")
     void shouldPostNextMessageWhenPosterThrows(Throwable failure) {
         Peer peer = peer();
-        poster.endAtOnce(outcome -> FailureTest.<RuntimeException>sneakyThrow(failure));
+        poster.endAtOnce(outcome -> Undeclared.raise(failure));
 
         for (int i = 0; i < 20; i++) {
             send(peer, snapshot(i));
@@ -321,7 +317,7 @@ class FailureTest {
         WriteScheduler writeScheduler = new WriteScheduler(fixture.executor, 1, fixture.scheduler);
         List<String> drained = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            writeScheduler.executeUrgent(() -> FailureTest.<RuntimeException>sneakyThrow(failure));
+            writeScheduler.executeUrgent(() -> Undeclared.raise(failure));
             fixture.executor.runAll();
         }
 
@@ -345,7 +341,7 @@ class FailureTest {
 
             @Override
             public void close(Throwable cause) {
-                FailureTest.<RuntimeException>sneakyThrow(failure);
+                Undeclared.raise(failure);
             }
         };
         WriterHarness.attach(PeerParts.writer(peer, StreamType.MSGAPP), broken, new MessageEncoder(), true);

@@ -98,7 +98,7 @@ final class Exchanges {
         Runnable guarded = () -> {
             try {
                 then.run();
-            } catch (RuntimeException | Error e) {
+            } catch (Throwable e) {
                 // Abort the request, because Jetty would only log the exception and the client would wait forever.
                 abort(exchange);
                 throw e;

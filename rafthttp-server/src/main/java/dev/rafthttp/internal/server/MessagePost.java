@@ -125,7 +125,7 @@ final class MessagePost implements ContentReader.Sink {
             });
         } catch (RejectedException e) {
             reject(e);
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             reject(new RejectedException(
                     RejectionReason.POST_NOT_PROCESSED, "failed to process message: " + Failures.brief(e), e));
         }
@@ -190,7 +190,7 @@ final class MessagePost implements ContentReader.Sink {
         }
         try {
             return deliver(peer, message).whenComplete((done, failure) -> finished.run());
-        } catch (RejectedException | RuntimeException | Error e) {
+        } catch (Throwable e) {
             finished.run();
             throw e;
         }

@@ -91,7 +91,7 @@ final class OutboundPullStream implements StreamSink, Callback {
         write.set(completion);
         try {
             response.write(isLast, buffer, this);
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             // The connection has already failed, or the write ran out of memory.
             failed(e);
         }

@@ -88,7 +88,7 @@ final class ServletStreamRequest implements StreamRequest {
             } else {
                 acceptPull();
             }
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             // Abort so that the peer does not wait on a dead stream. The caller logs the exception.
             aborter.run();
             Exchanges.complete(exchange);

@@ -160,7 +160,7 @@ final class SnapshotServlet extends HttpServlet {
             meter.setTotal(request.getContentLengthLong());
             body.reportTo(meter::add);
             delivery = store(post, snapshot, body, peer, request, senderGone);
-        } catch (RejectedException | RuntimeException | Error e) {
+        } catch (Throwable e) {
             meter.end(false, body.bytes());
             throw e;
         }
@@ -197,7 +197,7 @@ final class SnapshotServlet extends HttpServlet {
         } catch (IOException e) {
             staged.discard();
             throw notSaved(e);
-        } catch (RejectedException | RuntimeException | Error e) {
+        } catch (Throwable e) {
             staged.discard();
             throw e;
         }

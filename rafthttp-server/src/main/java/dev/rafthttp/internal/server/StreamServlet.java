@@ -100,7 +100,7 @@ final class StreamServlet extends HttpServlet {
             if (!offerToRelay(stream, extensions, pending)) {
                 pending.accept();
             }
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             LOG.error(
                     "failed to open {} stream for peer {}",
                     stream.type().label(),

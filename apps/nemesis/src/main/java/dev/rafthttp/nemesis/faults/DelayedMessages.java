@@ -88,7 +88,7 @@ final class DelayedMessages implements AutoCloseable {
         due.task.thenAccept(task -> task.cancel(false));
         try {
             var ignored = due.sender.get().whenComplete((sent, failure) -> release(due.size));
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             release(due.size);
             LOG.error("failed to send a delayed message", e);
         }

@@ -114,7 +114,7 @@ final class RemoteRun implements NodeControl {
             respond(HttpStatus.BAD_REQUEST_400, Json.errorOf(e.getMessage()));
         } catch (IllegalStateException e) {
             respond(HttpStatus.CONFLICT_409, Json.errorOf(e.getMessage()));
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             takePending(false).ifPresent(request -> request.callback.failed(e));
             throw e;
         } finally {

@@ -157,7 +157,7 @@ public final class PeerAddresses implements SocketAddressResolver {
                 if (isFirst) {
                     executor.execute(this::lookUp);
                 }
-            } catch (RuntimeException | Error e) {
+            } catch (Throwable e) {
                 // The timer has stopped or memory is exhausted. Mark the lookup as failed, because it would otherwise
                 // remain pending and block all later lookups of this name.
                 resolved(List.of(), e);
@@ -177,7 +177,7 @@ public final class PeerAddresses implements SocketAddressResolver {
         private void lookUp() {
             try {
                 resolved(Arrays.asList(lookup.addressesOf(host)), null);
-            } catch (UnknownHostException | RuntimeException | Error failure) {
+            } catch (Throwable failure) {
                 resolved(List.of(), failure);
             }
         }

@@ -277,7 +277,7 @@ public final class BatchSender implements DialedStream, StreamSink {
             inFlight = this;
             try {
                 abort = transport.post(new Batch(offset, position, peek(bytes)), this);
-            } catch (RuntimeException | Error e) {
+            } catch (Throwable e) {
                 end(e);
                 throw e;
             }

@@ -101,7 +101,7 @@ final class Dial implements DialedStream.Listener {
                     : connector.newStream(type, spec.url(), this);
             schedule(timeoutNanos, timeout);
             stream().open();
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             rejected(dialer.reportUnexpected(e));
         }
     }

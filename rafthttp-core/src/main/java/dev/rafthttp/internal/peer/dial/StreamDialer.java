@@ -132,7 +132,7 @@ final class StreamDialer {
             isWaiting = false;
             try {
                 dialCurrent(policy.initial(), null);
-            } catch (RuntimeException | Error e) {
+            } catch (Throwable e) {
                 onFailed(peer.urls().pick(), State.DIALING, reportUnexpected(e), 0);
             }
         }

@@ -174,7 +174,7 @@ public final class AcknowledgementWriter {
         writtenNanos = clock.nanoTime();
         try {
             output.write(hasGroups ? withGroups(acks.flip(), now) : acks.flip(), completion);
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             // The write throws if the connection has failed and the container has already aborted the request.
             completion.failed(e);
         }

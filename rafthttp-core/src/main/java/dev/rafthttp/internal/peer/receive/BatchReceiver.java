@@ -142,7 +142,7 @@ public final class BatchReceiver {
             if (!paused) {
                 setUnread(NO_BYTES);
             }
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             fail(e);
         }
     }

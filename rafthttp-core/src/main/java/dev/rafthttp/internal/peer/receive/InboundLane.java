@@ -240,7 +240,7 @@ public final class InboundLane {
         events.emit(new PeerEvent.StreamOpened(type, Direction.INBOUND));
         try {
             environment.hooks().whenReadable(events.peer(), type).thenRun(receiver::allowReading);
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             receiver.close(e);
             throw e;
         }

@@ -174,7 +174,7 @@ public final class Inbox {
             CompletionStage<Void> accepted;
             try {
                 accepted = requireStage(node.process(envelope));
-            } catch (Exception | Error e) {
+            } catch (Throwable e) {
                 return failed(lane, type, e);
             }
             if (Stages.isDone(accepted)) {

@@ -104,7 +104,7 @@ public final class PostReceiver {
                             postFailed(m, Failures.cause(failure));
                         }
                     });
-        } catch (Exception | Error e) {
+        } catch (Throwable e) {
             postFailed(m, e);
             throw e;
         } finally {

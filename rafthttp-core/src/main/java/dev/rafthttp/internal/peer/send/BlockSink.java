@@ -81,7 +81,7 @@ public final class BlockSink implements StreamSink, StreamSink.WriteCompletion {
         ByteBuffer block;
         try {
             block = encode(piece, compresses);
-        } catch (IOException | RuntimeException | Error e) {
+        } catch (Throwable e) {
             FatalErrors.report(e);
             done.failed(e);
             return;

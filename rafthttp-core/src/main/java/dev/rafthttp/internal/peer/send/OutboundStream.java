@@ -676,7 +676,7 @@ public final class OutboundStream {
         mailbox.assertCurrent();
         try {
             sink.close(cause);
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             pending.add(new PeerEvent.StreamFailed(type, Direction.OUTBOUND, e));
         }
     }

@@ -130,7 +130,7 @@ public final class Pipeline {
 
         try {
             poster.post(post.url, post.message, post);
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             // Copying a large message may exhaust the heap. In that case, fail only this post.
             post.failed(e);
             LOG.error("failed to send POST request to {}", post.url, e);

@@ -42,15 +42,7 @@ enum Form {
         @Override
         Host host(MemberId id, URI url, Path directory) {
             URI address = FreeUrls.next();
-            SidecarOptions options = new SidecarOptions(
-                    Sidecars.cluster(id, url, List.of()),
-                    TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(Timeouts.LONG)),
-                    new ApiSettings(address, Optional.empty(), Optional.empty()),
-                    directory,
-                    Storage.NO_QUOTA,
-                    Duration.ofMillis(500));
-            Sidecar sidecar = new Sidecar(options, Instruments.of(Optional.of(id)), System::nanoTime);
-            sidecar.start();
+            Sidecar sidecar = startSidecar(id, url, address, directory);
             return new Host(
                     (callback, thread, snapshots) -> SidecarClient.builder(address, id, Sidecars.CLUSTER)
                             .callbackExecutor(thread)
@@ -69,4 +61,17 @@ enum Form {
 
     /** @param url the member's peer URL */
     abstract Host host(MemberId id, URI url, Path directory);
+
+    static Sidecar startSidecar(MemberId id, URI url, URI address, Path directory) {
+        SidecarOptions options = new SidecarOptions(
+                Sidecars.cluster(id, url, List.of()),
+                TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(Timeouts.LONG)),
+                new ApiSettings(address, Optional.empty(), Optional.empty()),
+                directory,
+                Storage.NO_QUOTA,
+                Duration.ofMillis(500));
+        Sidecar sidecar = new Sidecar(options, Instruments.of(Optional.of(id)), System::nanoTime);
+        sidecar.start();
+        return sidecar;
+    }
 }

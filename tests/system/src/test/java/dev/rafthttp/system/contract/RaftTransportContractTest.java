@@ -20,6 +20,7 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.system.contract.FaultyCode.Kind;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.LogLines;
@@ -245,11 +246,11 @@ class RaftTransportContractTest {
     @ParameterizedTest
     @ValueSource(strings = {"size", "read", "cancelWith", "directory", "freeBytes", "receive"})
     void shouldFailOnlyOneSnapshotWhenSourceOrReceiverThrows(String method) {
-        faults.failIn(method, true);
+        faults.failIn(method, Kind.ERROR);
         startPair();
 
-        for (boolean withError : List.of(true, false)) {
-            faults.failIn(method, withError);
+        for (Kind kind : List.of(Kind.ERROR, Kind.UNCHECKED, Kind.THROWABLE)) {
+            faults.failIn(method, kind);
             assertThat(sendSnapshot(TWO, NO_GROUP))
                     .failsWithin(Timeouts.LONG)
                     .withThrowableThat()
@@ -259,18 +260,18 @@ class RaftTransportContractTest {
         faults.repair();
         assertThat(sendSnapshot(TWO, NO_GROUP)).succeedsWithin(Timeouts.LONG);
 
-        assertThat(faults.closes).hasValue(3);
+        assertThat(faults.closes).hasValue(4);
         awaitCall(leader, "snapshot to 2: FINISH");
-        assertThat(leader.calls("snapshot to 2: FAILURE")).hasSize(2);
+        assertThat(leader.calls("snapshot to 2: FAILURE")).hasSize(3);
         assertThat(follower.calls("stored")).hasSize(1);
         await().untilAsserted(
                         () -> assertThat(follower.snapshots.directory()).isDirectoryNotContaining("glob:**/upload-*"));
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void shouldReportSuccessWhenOnlyClosingSourceThrows(boolean withError) {
-        faults.failIn("close", withError);
+    @EnumSource(names = {"ERROR", "UNCHECKED", "THROWABLE"})
+    void shouldReportSuccessWhenOnlyClosingSourceThrows(Kind kind) {
+        faults.failIn("close", kind);
         startPair();
 
         assertThat(sendSnapshot(TWO, NO_GROUP)).succeedsWithin(Timeouts.LONG);
