@@ -2,6 +2,8 @@ package dev.rafthttp.microraft;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.microraft.proto.MessageContext;
 import dev.rafthttp.raftpb.Message;
@@ -14,9 +16,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.CompletionStage;
-import java.util.function.BiFunction;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,8 +43,8 @@ final class ChunkUploads {
             Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 4);
 
     private final RaftpbMapping mapping;
-    private final Consumer<Message> send;
-    private final BiFunction<Message, SnapshotSource, CompletionStage<Void>> uploader;
+    private final Function<Message, Envelope> wrap;
+    private final RaftTransport transport;
 
     @GuardedBy("this") private final Map<RaftEndpoint, Key> inFlight = new HashMap<>();
 
@@ -64,16 +64,13 @@ final class ChunkUploads {
      *
      * @param data the 4-byte chunk index followed by the chunk
      */
-    private record Upload(Key key, Message message, ByteString data) {}
+    private record Upload(Key key, Envelope envelope, ByteString data) {}
 
-    /** @param uploader wraps the message in the group's envelope and calls the transport's {@code sendSnapshot} */
-    ChunkUploads(
-            RaftpbMapping mapping,
-            Consumer<Message> send,
-            BiFunction<Message, SnapshotSource, CompletionStage<Void>> uploader) {
+    /** @param wrap puts a message in the group's envelope. It may call the application, and throw */
+    ChunkUploads(RaftpbMapping mapping, Function<Message, Envelope> wrap, RaftTransport transport) {
         this.mapping = mapping;
-        this.send = send;
-        this.uploader = uploader;
+        this.wrap = wrap;
+        this.transport = transport;
     }
 
     /** Sends an install request together with its snapshot chunk. Does not block. */
@@ -84,7 +81,7 @@ final class ChunkUploads {
         }
         Message message = mapping.write(to, request);
         if (message.getSnapshot().getData().size() < LARGE_BYTES) {
-            send.accept(message);
+            transport.send(wrap.apply(message));
             return;
         }
         Upload upload = split(key, message);
@@ -117,7 +114,7 @@ final class ChunkUploads {
 
     private void start(RaftEndpoint to, Upload upload) {
         // Failures are logged by the transport.
-        uploader.apply(upload.message, SnapshotSource.of(upload.data)).whenComplete((done, failure) -> {
+        transport.sendSnapshot(upload.envelope, SnapshotSource.of(upload.data)).whenComplete((done, failure) -> {
             Upload waiting = pollNext(to);
             if (waiting != null) {
                 start(to, waiting);
@@ -125,14 +122,17 @@ final class ChunkUploads {
         });
     }
 
-    private static Upload split(Key key, Message whole) throws IOException {
+    private Upload split(Key key, Message whole) throws IOException {
         MessageContext.Builder context = MessageContext.parseFrom(whole.getContext()).toBuilder();
         context.getOfferBuilder().clearChunkIndex();
         Message.Builder message = whole.toBuilder().setContext(context.build().toByteString());
         message.getSnapshotBuilder().clearData();
         ByteString index = ByteString.copyFrom(
                 ByteBuffer.allocate(Integer.BYTES).putInt(key.chunkIndex).array());
-        return new Upload(key, message.build(), index.concat(whole.getSnapshot().getData()));
+        return new Upload(
+                key,
+                wrap.apply(message.build()),
+                index.concat(whole.getSnapshot().getData()));
     }
 
     /**

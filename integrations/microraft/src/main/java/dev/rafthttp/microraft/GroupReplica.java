@@ -5,6 +5,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import io.microraft.RaftNode;
 import io.microraft.RaftNode.RaftNodeBuilder;
+import io.microraft.RaftNodeStatus;
 import io.microraft.model.RaftModelFactory;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.report.RaftNodeReport.RaftNodeReportReason;
@@ -12,7 +13,6 @@ import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
 /** One group's Raft node within {@link MicroRaftGroups}. Wraps the node's messages in envelopes. Thread-safe. */
@@ -22,6 +22,7 @@ final class GroupReplica {
     private final RaftNode node;
     private final MicroRaftCallback callback;
     private final LeadershipTransfer transfer;
+    private final CompletableFuture<Void> terminating = new CompletableFuture<>();
 
     /** State shared by all replicas on a member. */
     record Host(
@@ -31,21 +32,14 @@ final class GroupReplica {
             LongFunction<MemberId> memberOf,
             Set<MemberId> reachable) {}
 
-    /** @param terminated called on {@code thread} when the node terminates for any reason */
-    GroupReplica(
-            Host host,
-            long group,
-            RaftNodeBuilder options,
-            ScheduledExecutorService thread,
-            Consumer<GroupReplica> terminated) {
-
+    GroupReplica(Host host, long group, RaftNodeBuilder options, ScheduledExecutorService thread) {
         RaftpbMapping mapping = new RaftpbMapping(group, MODELS, host.operations);
         callback = new MicroRaftCallback(host.id, mapping, removed -> {}, id -> false, host.reachable);
         MicroRaftTransport transport = MicroRaftTransport.of(callback, host.transport, group, host.memberOf);
         node = options.setGroupId(group)
                 .setModelFactory(MODELS)
                 .setTransport(transport)
-                .setExecutor(new NodeExecutor(thread, () -> terminated.accept(this)))
+                .setExecutor(new NodeExecutor(thread, () -> terminating.complete(null)))
                 .build();
         MemberId member = host.memberOf.apply(id());
         if (!member.equals(host.id)) {
@@ -55,6 +49,27 @@ final class GroupReplica {
         }
         callback.attach(node);
         transfer = new LeadershipTransfer(node, transport);
+    }
+
+    /**
+     * Starts the node, without blocking.
+     *
+     * @param terminated called once when the node has terminated for any reason, and no longer uses its store
+     */
+    CompletableFuture<RaftNode> start(Runnable terminated) {
+        // MicroRaft notifies the executor and the store in a random order, and after a failed start perhaps neither.
+        terminating.thenCompose(begun -> node.terminate()).thenRun(terminated);
+        return node.start()
+                .whenComplete((started, failure) -> {
+                    if (failure != null) {
+                        terminating.complete(null);
+                    }
+                })
+                .thenApply(started -> node);
+    }
+
+    boolean isTerminated() {
+        return RaftNodeStatus.isTerminal(node.getStatus());
     }
 
     CompletableFuture<Void> transferLeadership() {

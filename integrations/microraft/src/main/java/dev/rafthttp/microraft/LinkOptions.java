@@ -98,7 +98,7 @@ final class LinkOptions {
                 transport.accept(options);
             }
             return new TransportLink(local.id(), options.build(owner.callback), uploads);
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
             uploads.close();
             throw e;
         }

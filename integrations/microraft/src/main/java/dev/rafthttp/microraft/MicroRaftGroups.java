@@ -1,6 +1,5 @@
 package dev.rafthttp.microraft;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
@@ -24,7 +23,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -53,10 +51,17 @@ public final class MicroRaftGroups implements AutoCloseable {
     private final LongConsumer onGroupFailure;
     private final ManagedLink link;
     private final GroupReplica.Host host;
-    private final List<ScheduledExecutorService> threads;
+    private final MemberThreads threads;
+    private final List<ScheduledExecutorService> nodeThreads;
 
-    /** The same lock serializes starting and terminating nodes. */
-    @GuardedBy("this") private boolean isClosed;
+    /**
+     * Serializes starting and terminating nodes. It is separate from this object's monitor, which serializes {@link
+     * #add} and the unknown group handler, so that {@link #close} never waits for those to return from the application.
+     */
+    private final Object lifecycle = new Object();
+
+    /** Written with {@link #lifecycle} held. */
+    private volatile boolean isClosed;
 
     /** Decides whether to create a local replica for an unknown group. */
     @FunctionalInterface
@@ -67,7 +72,7 @@ public final class MicroRaftGroups implements AutoCloseable {
          * serialized, run on transport threads, and must not block.
          *
          * <p>Messages may also arrive for removed replicas. Never recreate such a replica without its store, because it
-         * would lose its votes and its log.
+         * would lose its votes and its log. A replica that has failed is not removed by itself.
          *
          * @param envelope the received envelope; its message's {@code to} is the replica ID that the sender expects
          */
@@ -76,15 +81,16 @@ public final class MicroRaftGroups implements AutoCloseable {
 
     private MicroRaftGroups(Builder builder, OperationCodec operations) {
         unknownGroups = builder.unknownGroups;
-        onFailure = builder.onFailure;
-        onGroupFailure = builder.onGroupFailure;
         MemberId id = builder.local.id();
+        threads = new MemberThreads(id);
+        Consumer<RaftTransportException> failures = builder.onFailure;
+        onFailure = cause -> threads.callListener(() -> failures.accept(cause));
+        onGroupFailure = builder.onGroupFailure;
         link = builder.links.build(
                 new LinkOptions.Owner(new Receiver(), options -> options.groups(true), this::onDraining, onFailure));
         host = new GroupReplica.Host(id, link.transport(), operations, builder.memberOf, ConcurrentHashMap.newKeySet());
-        threads = IntStream.range(0, builder.threads)
-                .mapToObj(i -> Executors.newSingleThreadScheduledExecutor(
-                        task -> new Thread(task, "microraft-" + id + "-" + i)))
+        nodeThreads = IntStream.range(0, builder.threads)
+                .mapToObj(i -> threads.newNodeThread("-" + i))
                 .toList();
     }
 
@@ -151,42 +157,45 @@ public final class MicroRaftGroups implements AutoCloseable {
     }
 
     /**
-     * Creates and starts the local replica of a group, without blocking. The replica is removed when it terminates.
+     * Creates and starts the local replica of a group, without blocking.
+     *
+     * <p>A replica that terminates normally is removed. One that fails, or fails to start, remains until it is {@linkplain
+     * #remove removed} or this method replaces it, so its group never reaches the {@link UnknownGroupHandler}. Replace it
+     * only with the state restored from its store, because it would otherwise lose its votes and its log.
      *
      * @param group the unsigned, nonzero group ID
      * @param node a builder with the state machine and either the endpoints or the restored state. This method sets the
      *     group ID, transport, executor and model factory
      * @return a future that completes on the node's thread once the node has started
      * @throws IllegalArgumentException if the group is 0, or the local endpoint belongs to another member
-     * @throws IllegalStateException if the group already has a local replica, or the member is closed
+     * @throws IllegalStateException if the group already has a running replica, or the member is closed
      */
     public synchronized CompletableFuture<RaftNode> add(long group, RaftNodeBuilder node) {
         if (group == Envelope.NO_GROUP) {
             throw new IllegalArgumentException("group ID 0 is reserved for ungrouped messages");
         }
-        if (isClosed || replicas.containsKey(group)) {
+        checkCanAdd(group);
+        ScheduledExecutorService thread = nodeThreads.get(Math.floorMod(Long.hashCode(group), nodeThreads.size()));
+        GroupReplica replica = new GroupReplica(host, group, node, thread);
+        synchronized (lifecycle) {
+            checkCanAdd(group);
+            replicas.put(group, replica);
+            return replica.start(() -> onTerminated(group, replica));
+        }
+    }
+
+    private void checkCanAdd(long group) {
+        GroupReplica existing = replicas.get(group);
+        if (isClosed || (existing != null && !existing.isTerminated())) {
             throw new IllegalStateException("cannot add group " + Long.toUnsignedString(group) + ": member " + host.id()
                     + (isClosed ? " is closed" : " already hosts a replica of this group"));
         }
-        ScheduledExecutorService thread = threads.get(Math.floorMod(Long.hashCode(group), threads.size()));
-        GroupReplica replica = new GroupReplica(host, group, node, thread, ended -> onTerminated(group, ended));
-        replicas.put(group, replica);
-        return replica.node()
-                .start()
-                .whenComplete((started, failure) -> {
-                    if (failure != null) {
-                        replicas.remove(group, replica);
-                    }
-                })
-                .thenApply(started -> replica.node());
     }
 
     private void onTerminated(long group, GroupReplica replica) {
-        try {
-            if (replica.hasFailed()) {
-                onGroupFailure.accept(group);
-            }
-        } finally {
+        if (replica.hasFailed()) {
+            threads.callListener(() -> onGroupFailure.accept(group));
+        } else {
             replicas.remove(group, replica);
         }
     }
@@ -197,47 +206,41 @@ public final class MicroRaftGroups implements AutoCloseable {
      *
      * @return a future that completes on the node's thread once the node has terminated
      */
-    public synchronized CompletableFuture<Void> remove(long group) {
-        GroupReplica replica = replicas.remove(group);
-        return replica == null
-                ? CompletableFuture.completedFuture(null)
-                : replica.node().terminate().thenAccept(terminated -> {});
+    public CompletableFuture<Void> remove(long group) {
+        synchronized (lifecycle) {
+            GroupReplica replica = replicas.remove(group);
+            return replica == null
+                    ? CompletableFuture.completedFuture(null)
+                    : replica.node().terminate().thenAccept(terminated -> {});
+        }
     }
 
     /**
      * Returns a group's local Raft node, if any. Use the node to replicate operations, run queries and change the
-     * membership.
+     * membership. The node of a failed replica has the status {@code TERMINATED}.
      */
     public Optional<RaftNode> node(long group) {
         return Optional.ofNullable(replicas.get(group)).map(GroupReplica::node);
     }
 
-    /** Returns the IDs of the groups that currently have a local replica. */
+    /** Returns the IDs of the groups that currently have a local replica, including the failed ones. */
     public Set<Long> groups() {
         return Set.copyOf(replicas.keySet());
     }
 
     /**
-     * Closes the transport and waits for all nodes to terminate. Must not be called on a MicroRaft or transport thread.
+     * Closes the transport, and waits for at most 30 s for all nodes to terminate. If a store or state machine blocks for
+     * longer, this method logs a warning and returns without interrupting it, so that store may then still be in use.
+     * Idempotent. Must not be called on a MicroRaft or transport thread.
      */
     @Override
     public void close() {
-        synchronized (this) {
-            if (isClosed) {
-                return;
-            }
+        synchronized (lifecycle) {
             isClosed = true;
         }
         link.close();
-        try {
-            CompletableFuture.allOf(groups().stream().map(this::remove).toArray(CompletableFuture<?>[]::new))
-                    .join();
-        } finally {
-            // Run the shutdown as a task on each thread, so that recently removed nodes finish terminating first.
-            // Pending timers are discarded.
-            threads.forEach(thread ->
-                    CompletableFuture.runAsync(thread::shutdownNow, thread).join());
-        }
+        threads.close(
+                CompletableFuture.allOf(groups().stream().map(this::remove).toArray(CompletableFuture<?>[]::new)));
     }
 
     @Override
@@ -246,7 +249,8 @@ public final class MicroRaftGroups implements AutoCloseable {
     }
 
     private synchronized @Nullable GroupReplica handleUnknownGroup(Envelope envelope) {
-        if (!isClosed && !replicas.containsKey(envelope.group())) {
+        // Read the flag last, because close sets it before it removes the replicas.
+        if (!replicas.containsKey(envelope.group()) && !isClosed) {
             unknownGroups.handle(this, envelope);
         }
         return replicas.get(envelope.group());
@@ -337,8 +341,11 @@ public final class MicroRaftGroups implements AutoCloseable {
 
         /**
          * Sets the listener for the failures after which the member must be closed: {@link
-         * dev.rafthttp.RemovedMemberException} and those of {@link dev.rafthttp.sidecarclient.SidecarClient#stopped}. It is
-         * called on a transport thread, and must not block.
+         * dev.rafthttp.RemovedMemberException} and those of {@link dev.rafthttp.sidecarclient.SidecarClient#stopped}.
+         *
+         * <p>This listener and that of {@link #onGroupFailure} run one at a time, on a thread that {@link
+         * MicroRaftGroups#close} does not wait for. They may therefore call {@code close} or {@link System#exit}. An
+         * exception from them is logged.
          */
         public Builder onFailure(Consumer<RaftTransportException> failures) {
             onFailure = failures;
@@ -347,12 +354,11 @@ public final class MicroRaftGroups implements AutoCloseable {
 
         /**
          * Sets the listener for groups whose local replica MicroRaft has terminated after a fatal failure, typically an
-         * exception from its store. MicroRaft logs the cause. The member and its other groups keep running.
+         * exception from its store, also during its start. MicroRaft logs the cause. The member and its other groups keep running.
          *
-         * <p>The listener receives the group ID on that group's thread, and must not block. The replica is removed when
-         * the listener returns, so the {@link UnknownGroupHandler} sees no message for the group before then. To restart
-         * the replica from its store, {@linkplain MicroRaftGroups#add add} it once the future of {@link
-         * MicroRaftGroups#remove} has completed.
+         * <p>The listener receives the group ID on the thread of {@link #onFailure}, once the node no longer uses its
+         * store. The replica remains known, and its messages are dropped. To restart it, pass the state restored from its
+         * store to {@link MicroRaftGroups#add}.
          */
         public Builder onGroupFailure(LongConsumer failedGroups) {
             onGroupFailure = failedGroups;
@@ -421,7 +427,7 @@ public final class MicroRaftGroups implements AutoCloseable {
             try {
                 members.stream().filter(member -> !member.urls().isEmpty()).forEach(groups::addPeer);
                 return groups;
-            } catch (RuntimeException e) {
+            } catch (Throwable e) {
                 groups.close();
                 throw e;
             }

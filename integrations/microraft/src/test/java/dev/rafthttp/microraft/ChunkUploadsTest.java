@@ -8,6 +8,8 @@ import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.microraft.fixture.MicroRaftMessages;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.testkit.ExpectedErrors;
+import dev.rafthttp.testkit.Undeclared;
 import io.microraft.RaftEndpoint;
 import io.microraft.model.RaftModelFactory;
 import io.microraft.model.impl.DefaultRaftModelFactory;
@@ -17,9 +19,11 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 class ChunkUploadsTest {
@@ -45,6 +49,24 @@ class ChunkUploadsTest {
         assertUploaded(0, TWO, 1);
         assertThat(((InstallSnapshotRequest) mapping.read(uploads.get(0).message)).getSnapshotChunk())
                 .isNull();
+    }
+
+    @Test
+    @ExpectedErrors("failed to send")
+    void shouldUploadChunkAgainWhenPlacementThrows() {
+        AtomicBoolean throwsOnce = new AtomicBoolean(true);
+        MicroRaftCallback callback = new MicroRaftCallback(new MemberId(1), mapping, removed -> {});
+        MicroRaftTransport ofGroup = MicroRaftTransport.of(callback, recording(), 7, replica -> {
+            if (throwsOnce.getAndSet(false)) {
+                Undeclared.raise(new SQLException("busy"));
+            }
+            return new MemberId(replica);
+        });
+
+        ofGroup.send(TWO, request(0, LARGE));
+        ofGroup.send(TWO, request(0, LARGE));
+
+        assertThat(uploads).hasSize(1);
     }
 
     @Test
@@ -116,7 +138,7 @@ class ChunkUploadsTest {
                 new Class<?>[] {RaftTransport.class},
                 (proxy, method, arguments) -> {
                     if (method.getName().equals("send")) {
-                        posts.add((Message) arguments[0]);
+                        posts.add(((Envelope) arguments[0]).message());
                         return null;
                     }
                     Upload upload = new Upload(

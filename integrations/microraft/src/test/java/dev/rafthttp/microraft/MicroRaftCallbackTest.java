@@ -13,6 +13,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
 import io.microraft.RaftNode;
+import io.microraft.RaftNodeStatus;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.message.AppendEntriesFailureResponse;
 import io.microraft.model.message.AppendEntriesRequest;
@@ -188,6 +189,9 @@ class MicroRaftCallbackTest {
                         }
                         case "getLocalEndpoint" -> {
                             return new MemberEndpoint(ONE);
+                        }
+                        case "getStatus" -> {
+                            return RaftNodeStatus.ACTIVE;
                         }
                         case "getTerm" -> {
                             return leads(term);

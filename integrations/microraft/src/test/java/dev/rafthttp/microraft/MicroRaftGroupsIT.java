@@ -18,6 +18,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.LogLines;
 import io.microraft.MembershipChangeMode;
 import io.microraft.RaftConfig;
 import io.microraft.RaftNode;
@@ -30,6 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -121,12 +123,69 @@ class MicroRaftGroupsIT {
 
         store.fail();
         write(7, "lost by member 1");
-        eventually().until(() -> member(1).node(7).isEmpty());
+        eventually().until(() -> !failures.isEmpty());
 
         write(9, "unaffected");
         awaitValue(9, 1, "unaffected");
         close();
         assertThat(failures).containsExactly(new Replica(7, 1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @ExpectedErrors("is terminating after a fatal failure")
+    void shouldKeepFailedReplicaKnownUntilItIsRemoved(boolean failsToStart) {
+        Set<Long> unknown = ConcurrentHashMap.newKeySet();
+        unknownGroups = (groups, envelope) -> {
+            if (groups.equals(member(1))) {
+                unknown.add(envelope.group());
+            }
+        };
+        FailingStore store = new FailingStore();
+        if (failsToStart) {
+            store.fail();
+        }
+        CompletableFuture<RaftNode> started =
+                member(1).add(7, node(7, 1, 1, 2, 3).setStore(store));
+        assertThat(started.handle((node, failure) -> failure != null).join()).isEqualTo(failsToStart);
+        store.fail();
+        eventually().until(() -> {
+            member(2).transport().send(heartbeat(7, 2, 1, 5));
+            return !failures.isEmpty();
+        });
+
+        try (LogLines log = LogLines.named("io.microraft")) {
+            // The heartbeats arrive in order, so the one for group 8 shows that the other has been handled.
+            eventually().until(() -> {
+                member(2).transport().sendAll(List.of(heartbeat(7, 2, 1, 5), heartbeat(8, 2, 1, 5)));
+                return unknown.contains(8L);
+            });
+            assertThat(log.warnings()).isEmpty();
+        }
+        assertThat(unknown).containsExactly(8L);
+        assertThat(member(1).groups()).containsExactly(7L);
+        assertThat(failures).containsExactly(new Replica(7, 1));
+
+        member(1).remove(7).join();
+        eventually().until(() -> {
+            member(2).transport().send(heartbeat(7, 2, 1, 5));
+            return unknown.contains(7L);
+        });
+    }
+
+    @Test
+    @ExpectedErrors("is terminating after a fatal failure")
+    void shouldReplaceFailedReplicaWhenItIsAddedAgain() {
+        FailingStore store = new FailingStore();
+        RaftNode failed = member(1).add(7, node(7, 1, 1).setStore(store)).join();
+        store.fail();
+        failed.replicate("fails");
+        eventually().until(() -> !failures.isEmpty());
+
+        createGroup(7, 1);
+
+        write(7, "succeeds");
+        awaitValue(7, 1, "succeeds");
     }
 
     @Test
@@ -289,7 +348,8 @@ class MicroRaftGroupsIT {
         eventually().until(() -> {
             member(2)
                     .transport()
-                    .sendAll(List.of(heartbeat(0x13, 0x21, 9), heartbeat(0x12, 0x11, 8), heartbeat(0x12, 0x21, 7)));
+                    .sendAll(List.of(
+                            heartbeat(1, 0x13, 0x21, 9), heartbeat(1, 0x12, 0x11, 8), heartbeat(1, 0x12, 0x21, 7)));
             return node.getTerm().getTerm() > 0;
         });
 
@@ -309,11 +369,11 @@ class MicroRaftGroupsIT {
         assertThatThrownBy(() -> createGroup(2, 0x11)).hasMessage("cannot add group 2: member 1 is closed");
     }
 
-    private static Envelope heartbeat(long from, long to, long term) {
+    private static Envelope heartbeat(long group, long from, long to, long term) {
         Message.Builder message = Message.newBuilder().setType(MessageType.MsgHeartbeat);
         return new Envelope(
                 new MemberId(1),
-                1,
+                group,
                 message.setFrom(from).setTo(to).setTerm(term).build());
     }
 

@@ -67,7 +67,7 @@ class MicroRaftTransportTest {
     }
 
     @Test
-    @ExpectedErrors("failed to send AppendEntriesRequest")
+    @ExpectedErrors("AppendEntriesRequest")
     void shouldLogErrorWhenConversionFails() {
         RaftMessage foreign = random.append(List.of(random.entry(7)));
 
@@ -103,7 +103,7 @@ class MicroRaftTransportTest {
             assertThatCode(() -> transport.send(new MemberEndpoint(TWO), message))
                     .doesNotThrowAnyException();
 
-            assertThat(log.texts()).singleElement().asString().endsWith(end);
+            assertThat(log.texts()).singleElement().asString().endsWith(end).doesNotContain(message.toString());
         }
     }
 
