@@ -66,6 +66,14 @@ class PostDeadlineTest {
                 super.write(callback, buffers);
             }
         }
+
+        /** Jetty would otherwise fail the request from its own thread, in a race with the deadline. */
+        @Override
+        public void onClose(Throwable cause) {
+            if (!losesWrites) {
+                super.onClose(cause);
+            }
+        }
     }
 
     PostDeadlineTest() throws IOException {
