@@ -29,7 +29,7 @@ class Progress:
 
     next: int  # The next entry to send.
     match: int = 0  # The last entry known to be replicated.
-    probing: bool = True  # Whether to send one append at a time until one is accepted.
+    probing: bool = True  # Whether to send only empty appends, one at a time, until one is accepted.
     paused: bool = False
     due: bool = False  # Whether to send an append even if it is empty.
     snapshot: int = 0  # The index of the in-flight snapshot, or 0.
@@ -249,20 +249,22 @@ class Raft:
             return
         previous = progress.next - 1
         room = min(MAX_BYTES_PER_MESSAGE, MAX_BYTES_IN_FLIGHT - sum(progress.in_flight.values()))
-        has_room = len(progress.in_flight) < MAX_ENTRIES_IN_FLIGHT
-        entries = storage.entries(progress.next, previous + MAX_ENTRIES_PER_MESSAGE, room) if has_room else []
+        # A probe is empty, because it is repeated until the follower responds. On a slow link, copies of its entries
+        # would queue up behind each other.
+        may_send = not progress.probing and len(progress.in_flight) < MAX_ENTRIES_IN_FLIGHT
+        entries = storage.entries(progress.next, previous + MAX_ENTRIES_PER_MESSAGE, room) if may_send else []
         if entries or progress.due or progress.probing:
             self._send("MsgApp", peer, index=previous, log_term=storage.term_at(previous), entries=entries,
                        commit=storage.commit)
             progress.due, progress.paused = False, progress.probing
-            if not progress.probing:
-                progress.next += len(entries)  # Optimistic; report_unreachable rolls this back.
-                progress.in_flight.update((entry.index, len(entry.data)) for entry in entries)
+            progress.next += len(entries)  # Optimistic; a rejection or report_unreachable rolls this back.
+            progress.in_flight.update((entry.index, len(entry.data)) for entry in entries)
 
     def _on_follower_response(self, m, progress):
         progress.active = True
         if m.type == "MsgHeartbeatResp":
-            # If the follower is behind, send an append in case an earlier one was lost without being reported.
+            # An append or its response may have been lost without a report. Send an append that follows the last entry
+            # sent, even if it is empty: the follower rejects it if entries are missing, or else acknowledges them.
             if not progress.snapshot and (progress.probing or progress.match < self.storage.last_index):
                 progress.paused, progress.due = False, True
         elif m.reject:

@@ -1,4 +1,4 @@
-"""Tests what examples/python-raft does with its client's reports. A cluster would hide a mistake by retrying."""
+"""Tests how examples/python-raft recovers from losses. A cluster would hide a mistake by retrying."""
 
 import tempfile
 import unittest
@@ -19,23 +19,63 @@ class NodeTest(unittest.IsolatedAsyncioTestCase):
         members = {"1": "http://one:2380", "2": "http://two:2380"}
         self.node = Node(Namespace(id=1, cluster=1, node="", members=members, data=data, join=False))
 
-    def receive(self, message_type, **fields):
-        """Steps a message from member 2, and returns the types of the messages that Raft sends."""
+    def exchange(self, message_type, **fields):
+        """Steps a message from member 2, and returns the messages that Raft sends."""
         self.node.raft.step(Message(message_type, 1, 2, self.node.storage.term, **fields))
-        return [message.type for message in self.node.raft.flush()]
+        return self.node.raft.flush()
+
+    def receive(self, message_type, **fields):
+        """Like `exchange`, but returns only the types."""
+        return [message.type for message in self.exchange(message_type, **fields)]
+
+    def appends_after(self, message_type, **fields):
+        """Like `exchange`, but returns the previous index and the entries' indexes of each append."""
+        return [(sent.index, [entry.index for entry in sent.entries])
+                for sent in self.exchange(message_type, **fields) if sent.type == "MsgApp"]
 
     def elect(self):
         self.receive("MsgTimeoutNow")
         self.receive("MsgVoteResp")
 
-    async def test_should_resend_entry_after_loss(self):
+    def send_entry_3(self):
         self.elect()
+        self.receive("MsgAppResp", index=1)
         self.receive("MsgAppResp", index=2)
-        self.receive("MsgProp", entries=[Entry(b"lost")])
+        self.assertEqual(self.appends_after("MsgProp", entries=[Entry(b"value")]), [(2, [3])])
+
+    async def test_should_resend_entry_after_reported_loss(self):
+        self.send_entry_3()
 
         self.node.on_loss(mock.Mock(member=2))
 
-        self.assertEqual([entry.data for sent in self.node.raft.flush() for entry in sent.entries], [b"lost"])
+        self.assertEqual([(sent.type, sent.index) for sent in self.node.raft.flush()], [("MsgApp", 2)])
+        self.assertEqual(self.appends_after("MsgAppResp", index=2), [(2, [3])])
+
+    async def test_should_resend_entry_only_after_rejection_when_append_is_lost_unreported(self):
+        self.send_entry_3()
+
+        for _ in range(3):
+            self.assertEqual(self.appends_after("MsgHeartbeatResp"), [(3, [])])
+        probes = [self.appends_after("MsgAppResp", index=3, reject=True, reject_hint=2) for _ in range(3)]
+
+        self.assertEqual(probes, [[(2, [])], [], []])
+        self.assertEqual(self.appends_after("MsgAppResp", index=2), [(2, [3])])
+
+    async def test_should_commit_without_resending_when_response_is_lost_unreported(self):
+        self.send_entry_3()
+
+        self.assertEqual(self.appends_after("MsgHeartbeatResp"), [(3, [])])
+        self.assertEqual(self.appends_after("MsgAppResp", index=3), [(3, [])])
+        self.assertEqual(self.node.storage.commit, 3)
+
+    async def test_should_send_entry_once_when_follower_responds_slowly_to_probe(self):
+        self.receive("MsgTimeoutNow")
+        appends = self.appends_after("MsgVoteResp")
+
+        for response, index in [("MsgHeartbeatResp", 0)] * 3 + [("MsgAppResp", 1)] * 4:
+            appends += self.appends_after(response, index=index)
+
+        self.assertEqual([index for _, indexes in appends for index in indexes], [2])
 
     async def test_should_resume_replication_only_after_result_of_snapshot(self):
         self.elect()
