@@ -19,7 +19,7 @@ import rafthttp_sidecar as sidecar
 
 import api
 import raftpb
-from raft import NONE, Raft
+from raft import NONE, LogLostError, Raft
 from raftpb import Entry, Snapshot
 from storage import Storage
 
@@ -245,7 +245,7 @@ def main():
     status = 0
     try:
         asyncio.run(serve(parse_options()))
-    except* (sidecar.RemovedError, sidecar.WrongMemberError) as errors:
+    except* (sidecar.RemovedError, sidecar.WrongMemberError, LogLostError) as errors:
         log.error("stopping: %s", errors.exceptions[0])
         status = EXIT_STOPPED
     sys.exit(status)

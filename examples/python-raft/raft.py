@@ -23,6 +23,10 @@ MAX_BYTES_IN_FLIGHT = 8 << 20
 NONE = 0
 
 
+class LogLostError(Exception):
+    """The member no longer has entries that it acknowledged. It may also have forgotten a vote, so it must stop."""
+
+
 @dataclass
 class Progress:
     """The leader's view of one follower's replication state."""
@@ -219,6 +223,11 @@ class Raft:
             self._become("follower", m.term, m.sender)
         self._elapsed = 0
         if m.type == "MsgHeartbeat":
+            # A heartbeat's commit index is at most the last index that this member has acknowledged.
+            if m.commit > storage.last_index:
+                raise LogLostError(f"the log was lost: this member acknowledged entry {m.commit} to leader "
+                                   f"{m.sender:x}, but its log ends at {storage.last_index}; remove the member, and "
+                                   "add one with a new ID")
             storage.commit = max(storage.commit, m.commit)
             self._send("MsgHeartbeatResp", m.sender)
         elif m.type == "MsgSnap":

@@ -9,6 +9,7 @@ from unittest import mock
 import rafthttp_sidecar as sidecar
 
 from node import Node
+from raft import LogLostError
 from raftpb import Entry, Message
 
 
@@ -92,6 +93,22 @@ class NodeTest(unittest.IsolatedAsyncioTestCase):
         self.receive("MsgProp", entries=[Entry(b"stale")])
 
         self.assertEqual(self.receive("MsgHeartbeat"), ["MsgHeartbeatResp"])
+
+    async def test_should_stop_before_storing_commit_index_beyond_log(self):
+        self.assertEqual(self.receive("MsgHeartbeat", commit=1), ["MsgHeartbeatResp"])
+
+        with self.assertRaisesRegex(LogLostError, "the log was lost"):
+            self.receive("MsgHeartbeat", commit=2)
+
+        self.assertEqual(self.node.storage.commit, 1)
+
+    async def test_should_announce_only_acknowledged_entries_in_heartbeat(self):
+        self.elect()
+        self.node.storage.commit = 2
+
+        self.node.raft.tick()
+
+        self.assertEqual([(sent.type, sent.commit) for sent in self.node.raft.flush()], [("MsgHeartbeat", 0)])
 
 
 if __name__ == "__main__":
