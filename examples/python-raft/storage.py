@@ -10,15 +10,17 @@ from raftpb import Entry, Snapshot
 class Storage:
     """Stores the term, vote, commit index, latest snapshot, and subsequent entries.
 
-    Changes are committed atomically by `sync`.
+    Changes are committed atomically by `sync`. SQLite does not checksum its pages, so it detects only some damage.
     """
 
     def __init__(self, directory: Path):
         directory.mkdir(parents=True, exist_ok=True)
         self._db = sqlite3.connect(directory / "raft.db")
+        # Use a rollback journal, although WAL mode needs fewer fsyncs. SQLite treats a damaged frame as the end of its
+        # write-ahead log, and silently drops all later transactions.
         self._db.executescript("""
             PRAGMA locking_mode = EXCLUSIVE;
-            PRAGMA journal_mode = WAL;
+            PRAGMA journal_mode = PERSIST;
             PRAGMA synchronous = FULL;
             CREATE TABLE IF NOT EXISTS state (id INTEGER PRIMARY KEY, term, vote, committed);
             CREATE TABLE IF NOT EXISTS snapshot (id INTEGER PRIMARY KEY, idx, term, data);
