@@ -76,10 +76,10 @@ public final class Main {
                         .callbackExecutor(executor)
                         .snapshotReceiver(snapshots)
                         .build(callback);
-        StateMachine lines =
+        StateMachine<Integer> lines =
                 new ReplicatedLines((digest, index) -> System.out.println("replica at index " + index + ": " + digest));
 
-        try (RaftNode node = new RaftNode(config, directory, lines, library)) {
+        try (RaftNode<Integer> node = new RaftNode<>(config, directory, lines, library)) {
             node.start();
             Runtime.getRuntime().addShutdownHook(new Thread(node::close));
             Thread input = new Thread(() -> proposeInput(node), "input");
@@ -89,13 +89,13 @@ public final class Main {
         }
     }
 
-    private static void proposeInput(RaftNode node) {
+    private static void proposeInput(RaftNode<Integer> node) {
         Scanner input = new Scanner(System.in, StandardCharsets.UTF_8);
         while (input.hasNextLine()) {
             String line = input.nextLine();
             try {
-                node.propose(ByteString.copyFromUtf8(line)).join();
-                System.out.println("committed: " + line);
+                int number = node.propose(ByteString.copyFromUtf8(line)).join();
+                System.out.println("committed: " + line + " (line " + number + ")");
             } catch (CompletionException e) {
                 System.out.println(
                         "failed: " + Objects.requireNonNull(e.getCause()).getMessage());

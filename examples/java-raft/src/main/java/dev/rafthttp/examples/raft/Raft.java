@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -66,6 +67,7 @@ final class Raft {
     private final Map<Long, Progress> followers = new HashMap<>();
 
     private Role role = Role.FOLLOWER;
+    private @Nullable MemberId leader;
     private long commitIndex;
     private int ticksUntilElection;
 
@@ -84,6 +86,11 @@ final class Raft {
 
     boolean isLeader() {
         return role == Role.LEADER;
+    }
+
+    /** Returns the leader of the current term, if it is known. */
+    @Nullable MemberId leader() {
+        return leader;
     }
 
     long commitIndex() {
@@ -185,6 +192,7 @@ final class Raft {
 
     private void become(Role next) {
         role = next;
+        leader = next == Role.LEADER ? new MemberId(id) : null;
         votes.clear();
         followers.clear();
     }
@@ -239,6 +247,7 @@ final class Raft {
 
     private void onLeaderRequest(Message request) {
         become(Role.FOLLOWER);
+        leader = new MemberId(request.getFrom());
         resetElectionTimer();
         switch (request.getType()) {
             case MsgApp -> onAppend(request);

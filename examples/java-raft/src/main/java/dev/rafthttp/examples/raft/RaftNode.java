@@ -36,8 +36,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One thread, the Raft thread, owns all the state. Each message, report, tick or proposal changes Raft only in
  * memory, and schedules a {@link #flush}. That runs after the events that are already waiting, so they share one sync.
+ *
+ * @param <R> the result of a command
  */
-public final class RaftNode implements AutoCloseable {
+public final class RaftNode<R extends @Nullable Object> implements AutoCloseable {
     /** Keeps a MsgApp well below the transport's size limit. The transport drops a larger message every time. */
     public static final int MAX_COMMAND_BYTES = 64 << 10;
 
@@ -56,7 +58,7 @@ public final class RaftNode implements AutoCloseable {
     private record EntryId(long term, long index) {}
 
     private final Config config;
-    private final StateMachine stateMachine;
+    private final StateMachine<R> stateMachine;
     private final Storage storage;
     private final Raft raft;
     private final RaftTransport transport;
@@ -65,7 +67,7 @@ public final class RaftNode implements AutoCloseable {
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
     private volatile @Nullable Thread raftThread;
 
-    private final Map<EntryId, CompletableFuture<Void>> proposals = new HashMap<>();
+    private final Map<EntryId, CompletableFuture<R>> proposals = new HashMap<>();
     private long appliedIndex;
     private boolean isFlushScheduled;
 
@@ -75,7 +77,7 @@ public final class RaftNode implements AutoCloseable {
      * @param directory holds the log and the snapshots. It is created if necessary
      * @throws IOException if the directory cannot be used, or another process is using it
      */
-    public RaftNode(Config config, Path directory, StateMachine stateMachine, TransportFactory transports)
+    public RaftNode(Config config, Path directory, StateMachine<R> stateMachine, TransportFactory transports)
             throws IOException {
         this.config = config;
         this.stateMachine = stateMachine;
@@ -104,42 +106,52 @@ public final class RaftNode implements AutoCloseable {
         transport.setPeers(config.members());
         transport.start();
         // A fixed rate would run all the missed ticks in a row after a slow sync, and so start an election.
-        executor.scheduleWithFixedDelay(
-                () -> handle(raft::tick), 0, config.tick().toNanos(), TimeUnit.NANOSECONDS);
+        executor.scheduleWithFixedDelay(this::tick, 0, config.tick().toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    /** Runs on the Raft thread. Tests call it instead of waiting for the timer. */
+    void tick() {
+        handle(raft::tick);
     }
 
     /**
      * Replicates a command, without blocking.
      *
      * @param command from 1 to {@link #MAX_COMMAND_BYTES} bytes
-     * @return a future that completes on the Raft thread once this member has applied the command. It fails with {@link
-     *     IllegalStateException} if this member is not the leader, or ceases to be before then. In the second case, the
-     *     command may still be committed
+     * @return a future for the result of {@link StateMachine#apply} on this member. It usually completes on the Raft
+     *     thread, so its dependent actions must not block. It fails with {@link NotAppendedException} if this member is
+     *     not the leader or has stopped, and with {@link OutcomeUnknownException} if it loses its leadership or stops
+     *     before it has applied the command
      * @throws IllegalArgumentException if the command is empty or too large
      */
-    public CompletableFuture<Void> propose(ByteString command) {
+    public CompletableFuture<R> propose(ByteString command) {
         if (command.isEmpty() || command.size() > MAX_COMMAND_BYTES) {
             throw new IllegalArgumentException(
                     "a command must have 1 to " + MAX_COMMAND_BYTES + " bytes, but has " + command.size());
         }
-        CompletableFuture<Void> applied = new CompletableFuture<>();
+        CompletableFuture<R> result = new CompletableFuture<>();
         try {
-            executor.execute(() -> {
-                if (isStopping.get() || !raft.isLeader()) {
-                    applied.completeExceptionally(notLeader());
-                } else {
-                    proposals.put(new EntryId(storage.term(), storage.lastIndex() + 1), applied);
-                    handle(() -> raft.propose(command));
-                }
-            });
+            executor.execute(() -> append(command, result));
         } catch (RejectedExecutionException hasStopped) {
-            applied.completeExceptionally(notLeader());
+            result.completeExceptionally(hasStopped());
         }
-        return applied;
+        return result;
     }
 
-    private IllegalStateException notLeader() {
-        return new IllegalStateException("member " + config.id() + " is not the leader");
+    private void append(ByteString command, CompletableFuture<R> proposal) {
+        if (isStopping.get()) {
+            proposal.completeExceptionally(hasStopped());
+        } else if (raft.isLeader()) {
+            proposals.put(new EntryId(storage.term(), storage.lastIndex() + 1), proposal);
+            handle(() -> raft.propose(command));
+        } else {
+            proposal.completeExceptionally(
+                    new NotAppendedException("member " + config.id() + " is not the leader", raft.leader()));
+        }
+    }
+
+    private NotAppendedException hasStopped() {
+        return new NotAppendedException("member " + config.id() + " has stopped", null);
     }
 
     /** The transport calls these methods on the Raft thread. */
@@ -186,7 +198,7 @@ public final class RaftNode implements AutoCloseable {
             if (!isStopping.get()) {
                 task.run();
             }
-        } catch (IOException | RuntimeException | Error e) {
+        } catch (Throwable e) { // A state machine in Kotlin, for example, can throw any checked exception.
             stop(e);
         }
     }
@@ -198,7 +210,7 @@ public final class RaftNode implements AutoCloseable {
         send(raft.advance());
         applyCommitted();
         if (!raft.isLeader()) {
-            failProposals();
+            failProposals("is no longer the leader");
         }
         if (appliedIndex - storage.snapshot().getIndex() >= config.snapshotEvery()) {
             storage.compact(appliedIndex, stateMachine);
@@ -230,19 +242,18 @@ public final class RaftNode implements AutoCloseable {
             Entry entry = storage.entry(++appliedIndex);
             // Each leader begins its term with an empty entry.
             if (!entry.getData().isEmpty()) {
-                stateMachine.apply(appliedIndex, entry.getData());
-            }
-            CompletableFuture<Void> proposal = proposals.remove(new EntryId(entry.getTerm(), appliedIndex));
-            if (proposal != null) {
-                proposal.complete(null);
+                R result = stateMachine.apply(appliedIndex, entry.getData());
+                CompletableFuture<R> proposal = proposals.remove(new EntryId(entry.getTerm(), appliedIndex));
+                if (proposal != null) {
+                    proposal.complete(result);
+                }
             }
         }
     }
 
-    private void failProposals() {
-        for (CompletableFuture<Void> proposal : proposals.values()) {
-            proposal.completeExceptionally(new IllegalStateException(
-                    "member " + config.id() + " is no longer the leader; the command may still be committed"));
+    private void failProposals(String reason) {
+        for (CompletableFuture<R> proposal : proposals.values()) {
+            proposal.completeExceptionally(new OutcomeUnknownException("member " + config.id() + " " + reason));
         }
         proposals.clear();
     }
@@ -276,11 +287,11 @@ public final class RaftNode implements AutoCloseable {
         try (storage) {
             // Close the transport before its executor, which receives the last reports.
             transport.close();
-        } catch (IOException | RuntimeException | Error e) {
+        } catch (Throwable e) {
             cause = failure == null ? e : failure;
         }
         executor.shutdown();
-        failProposals();
+        failProposals("has stopped");
         if (cause == null) {
             stopped.complete(null);
         } else {

@@ -13,7 +13,7 @@ import java.util.function.ObjLongConsumer;
 import java.util.zip.CRC32C;
 
 /** The example's state machine: a list to which each command appends a line. Confined to the Raft thread. */
-final class ReplicatedLines implements StateMachine {
+final class ReplicatedLines implements StateMachine<Integer> {
     private final List<ByteString> lines = new ArrayList<>();
     private final CRC32C checksum = new CRC32C();
     private final ObjLongConsumer<String> listener;
@@ -23,10 +23,12 @@ final class ReplicatedLines implements StateMachine {
         this.listener = listener;
     }
 
+    /** Returns the number of the new line. */
     @Override
-    public void apply(long index, ByteString command) {
+    public Integer apply(long index, ByteString command) {
         add(command);
         listener.accept(digest(), index);
+        return lines.size();
     }
 
     @Override

@@ -155,7 +155,7 @@ final class Storage implements Closeable {
     }
 
     /** Durably replaces the entries up to an index with a snapshot of the state machine, which has applied just those. */
-    void compact(long index, StateMachine stateMachine) throws IOException {
+    void compact(long index, StateMachine<?> stateMachine) throws IOException {
         long lastTerm = termAt(index);
         entries.subList(0, Math.toIntExact(index - snapshot.getIndex())).clear();
         snapshot =

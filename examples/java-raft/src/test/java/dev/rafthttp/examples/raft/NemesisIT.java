@@ -32,7 +32,7 @@ class NemesisIT {
     /** Low, so that an append can end before the point where a follower's log diverges. */
     private static final int MAX_ENTRIES_PER_MESSAGE = 2;
 
-    private final Map<String, RaftNode> nodes = new ConcurrentHashMap<>();
+    private final Map<String, RaftNode<Integer>> nodes = new ConcurrentHashMap<>();
     private final AtomicLong writes = new AtomicLong();
 
     @TempDir
@@ -62,7 +62,7 @@ class NemesisIT {
     private void start(RaftCluster cluster, String member, int snapshotEvery) throws IOException {
         Map<MemberId, List<URI>> members = cluster.members().stream()
                 .collect(Collectors.toMap(cluster::id, each -> List.of(cluster.peerUrl(each))));
-        RaftNode node = new RaftNode(
+        RaftNode<Integer> node = new RaftNode<>(
                 new Config(cluster.id(member), members, TICK, snapshotEvery, MAX_ENTRIES_PER_MESSAGE),
                 directory.resolve(member),
                 new ReplicatedLines((digest, index) -> cluster.reportApplied(member, index, digest)),
@@ -76,7 +76,7 @@ class NemesisIT {
 
     /** Closing is like a crash, because it does not sync. Throws if the node had already failed. */
     private void kill(String member) {
-        RaftNode node = nodes.remove(member);
+        RaftNode<Integer> node = nodes.remove(member);
         node.close();
         node.stopped().join();
     }

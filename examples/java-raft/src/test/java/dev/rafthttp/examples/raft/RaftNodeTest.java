@@ -24,22 +24,29 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs member 1 on a {@link FakeTransport}, and plays members 2 and 3. */
+/**
+ * Runs member 1 on a {@link FakeTransport}, and plays members 2 and 3. The tests also supply the ticks, so no timeout
+ * depends on the machine's speed.
+ */
+@Timeout(180)
 class RaftNodeTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Duration NO_TICKS = Duration.ofDays(1);
     private static final int SNAPSHOT_EVERY = 5;
+    private static final String LARGEST = "x".repeat(RaftNode.MAX_COMMAND_BYTES);
     private static final Map<MemberId, List<URI>> MEMBERS =
             Map.of(new MemberId(1), List.of(), new MemberId(2), List.of(), new MemberId(3), List.of());
 
@@ -48,8 +55,9 @@ class RaftNodeTest {
     @TempDir
     private Path directory;
 
-    private RaftNode node;
+    private RaftNode<Integer> node;
     private FakeTransport transport;
+    private volatile Consumer<String> onApply = replica::add;
     private long term = 1;
 
     @AfterEach
@@ -121,7 +129,7 @@ class RaftNodeTest {
         assertThat(node.stopped()).failsWithin(TIMEOUT).withThrowableThat().withCauseInstanceOf(IOException.class);
         assertThat(transport.sent).isEmpty();
         assertThat(transport.isClosed).isTrue();
-        assertThat(node.propose(ByteString.copyFromUtf8("b"))).failsWithin(TIMEOUT);
+        assertThat(failureOf(propose("b"))).isInstanceOf(NotAppendedException.class);
     }
 
     @Test
@@ -149,18 +157,52 @@ class RaftNodeTest {
     }
 
     @Test
-    void shouldCompleteProposalOnlyWhenMajorityHasIt() throws Exception {
+    void shouldCompleteProposalWithItsResultOnlyWhenMajorityHasIt() throws Exception {
         lead();
-        CompletableFuture<Void> committed = node.propose(ByteString.copyFromUtf8("a"));
-        CompletableFuture<Void> overtaken = node.propose(ByteString.copyFromUtf8("b"));
+        CompletableFuture<Integer> first = propose("a");
+        CompletableFuture<Integer> second = propose("b");
 
-        transport.deliver(from(2, MsgAppResp).setIndex(2));
-        assertThat(committed).succeedsWithin(TIMEOUT);
-        assertThat(overtaken).isNotDone();
+        deliver(from(2, MsgAppResp).setIndex(2));
+        assertThat(first).isCompletedWithValue(1);
+        assertThat(second).isNotDone();
+
+        deliver(from(2, MsgAppResp).setIndex(3));
+        assertThat(second).isCompletedWithValue(2);
+    }
+
+    @Test
+    void shouldNotCompleteProposalWhenAnotherCommandIsCommittedAtItsIndex() throws Exception {
+        lead();
+        CompletableFuture<Integer> overwritten = propose("a");
 
         long earlierTerm = term++;
-        transport.deliver(append(2, earlierTerm, "c").setCommit(3));
-        assertThat(overtaken).failsWithin(TIMEOUT).withThrowableThat().withMessageContaining("no longer the leader");
+        deliver(append(1, earlierTerm, "b").setCommit(2));
+
+        assertThat(failureOf(overwritten)).isInstanceOf(OutcomeUnknownException.class);
+    }
+
+    @Test
+    void shouldReportUnknownOutcomeWhenClosed() throws Exception {
+        lead();
+        CompletableFuture<Integer> appended = propose("a");
+        awaitFlush();
+
+        node.close();
+
+        assertThat(failureOf(appended)).isInstanceOf(OutcomeUnknownException.class);
+    }
+
+    @Test
+    void shouldStopWhenStateMachineThrowsUndeclaredCheckedException() throws Exception {
+        lead();
+        Exception undeclared = new TimeoutException();
+        onApply = digest -> throwUnchecked(undeclared);
+        CompletableFuture<Integer> proposal = propose("a");
+
+        transport.deliver(from(2, MsgAppResp).setIndex(2));
+
+        assertThat(failureOf(node.stopped())).isSameAs(undeclared);
+        assertThat(failureOf(proposal)).isInstanceOf(OutcomeUnknownException.class);
     }
 
     @Test
@@ -178,13 +220,15 @@ class RaftNodeTest {
     void shouldRepeatSnapshotOnlyAfterItsFailureIsReported() throws Exception {
         lead();
         for (int i = 0; i < SNAPSHOT_EVERY; i++) {
-            node.propose(ByteString.copyFromUtf8("a"));
+            propose("a");
         }
-        transport.deliver(from(2, MsgAppResp).setIndex(1 + SNAPSHOT_EVERY));
+        deliver(from(2, MsgAppResp).setIndex(1 + SNAPSHOT_EVERY));
+        tick(Raft.RETRY_TICKS);
         Envelope snapshot = Envelope.of(transport.next(MsgSnap, 3));
         assertThat(typesSentWhileRetriesAreDue(3)).containsOnly(MsgHeartbeat);
 
         transport.call(callback -> callback.reportSnapshot(snapshot, SnapshotStatus.FAILURE));
+        tick(Raft.RETRY_TICKS);
         assertThat(transport.next(MsgSnap, 3)).isEqualTo(snapshot.message());
 
         transport.call(callback -> callback.reportSnapshot(snapshot, SnapshotStatus.FINISH));
@@ -192,21 +236,31 @@ class RaftNodeTest {
     }
 
     @Test
-    void shouldRejectProposalOnFollowerOrOfInvalidSize() throws Exception {
+    void shouldRejectProposalAndNameKnownLeaderWhenFollower() throws Exception {
+        start(NO_TICKS);
+        assertThat(rejectionOf(propose("a")).leader()).isEmpty();
+
+        deliver(from(2, MsgHeartbeat));
+        assertThat(rejectionOf(propose("a")).leader()).contains(new MemberId(2));
+
+        term++;
+        deliver(from(3, MsgVote));
+        assertThat(rejectionOf(propose("a")).leader()).isEmpty();
+    }
+
+    @Test
+    void shouldRejectCommandWhenItsSizeIsInvalid() throws Exception {
         start(NO_TICKS);
 
-        assertThat(node.propose(ByteString.copyFromUtf8("a")))
-                .failsWithin(TIMEOUT)
-                .withThrowableThat()
-                .withMessageContaining("member 1 is not the leader");
-        assertThatThrownBy(() -> node.propose(ByteString.EMPTY)).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> propose("")).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> propose(LARGEST + "x")).isInstanceOf(IllegalArgumentException.class);
     }
 
     private void start(Duration tick) throws IOException {
-        node = new RaftNode(
+        node = new RaftNode<>(
                 new Config(new MemberId(1), MEMBERS, tick, SNAPSHOT_EVERY, 8),
                 directory,
-                new ReplicatedLines((digest, index) -> replica.add(index + ": " + digest)),
+                new ReplicatedLines((digest, index) -> onApply.accept(index + ": " + digest)),
                 (callback, executor, snapshots) -> transport = new FakeTransport(callback, executor, snapshots));
         node.start();
     }
@@ -216,27 +270,66 @@ class RaftNodeTest {
         start(NO_TICKS);
     }
 
-    /** Grants member 2's vote until the node leads. Its log then has one empty entry. */
+    /** Ticks until the node campaigns, and grants member 2's vote. The node's log then has one empty entry. */
     private void lead() throws Exception {
-        start(Duration.ofMillis(5));
-        Message request = transport.sent.take();
-        for (; request.getType() == MsgVote; request = transport.sent.take()) {
-            term = request.getTerm();
-            transport.deliver(from(2, MsgVoteResp));
+        start(NO_TICKS);
+        while (transport.sent.isEmpty()) {
+            tick(1);
         }
-        term = request.getTerm();
+        term = transport.next(MsgVote, 2).getTerm();
+        deliver(from(2, MsgVoteResp));
     }
 
-    /** Uses the heartbeats as a clock, because the leader sends one for each tick. */
-    private List<MessageType> typesSentWhileRetriesAreDue(long to) throws Exception {
-        transport.call(callback -> transport.sent.clear());
-        List<MessageType> types = new ArrayList<>();
-        for (int tick = 0; tick < 3 * Raft.RETRY_TICKS; tick++) {
-            transport.takeUntil(MsgHeartbeat, to).stream()
-                    .filter(message -> message.getTo() == to)
-                    .forEach(message -> types.add(message.getType()));
+    private void tick(int count) throws Exception {
+        for (int i = 0; i < count; i++) {
+            transport.call(callback -> node.tick());
+            awaitFlush();
         }
-        return types;
+    }
+
+    /** Delivers a message, and waits until the node has reacted to it. */
+    private void deliver(Message.Builder message) throws Exception {
+        transport.deliver(message);
+        awaitFlush();
+    }
+
+    /** The first call runs after the waiting events, and the second after the flush that they schedule. */
+    private void awaitFlush() throws Exception {
+        transport.call(callback -> {});
+        transport.call(callback -> {});
+    }
+
+    private List<MessageType> typesSentWhileRetriesAreDue(long to) throws Exception {
+        transport.sent.clear();
+        for (int i = 0; i < 3; i++) {
+            deliver(from(2, MsgHeartbeatResp));
+            tick(Raft.RETRY_TICKS);
+        }
+        return transport.sent.stream()
+                .filter(message -> message.getTo() == to)
+                .map(Message::getType)
+                .toList();
+    }
+
+    private CompletableFuture<Integer> propose(String command) {
+        return node.propose(ByteString.copyFromUtf8(command));
+    }
+
+    private static Throwable failureOf(CompletableFuture<?> future) {
+        return assertThat(future)
+                .failsWithin(TIMEOUT)
+                .withThrowableThat()
+                .havingCause()
+                .actual();
+    }
+
+    private static NotAppendedException rejectionOf(CompletableFuture<?> proposal) {
+        return (NotAppendedException) failureOf(proposal);
+    }
+
+    @SuppressWarnings("unchecked")
+    private static <T extends Throwable> void throwUnchecked(Throwable exception) throws T {
+        throw (T) exception;
     }
 
     private Message.Builder from(long sender, MessageType type) {

@@ -53,7 +53,7 @@ class StorageTest {
     void shouldKeepOnlyLatestSnapshotAndEntriesAfterIt() throws IOException {
         syncEntries(1, 1, 2, 3);
         try (Storage storage = new Storage(directory)) {
-            StateMachine state = new ReplicatedLines((digest, index) -> {});
+            StateMachine<?> state = new ReplicatedLines((digest, index) -> {});
             storage.compact(1, state);
             storage.compact(2, state);
         }
