@@ -1,15 +1,22 @@
 // Package wal implements a write-ahead log that stores the persistent state of all of a member's Raft groups in one
 // file.
 //
-// A record consists of a length, a checksum, a group ID, and a raftpb.Message. The message contains the new entries, an
-// optional snapshot, and the hard state in its Term, Vote and Commit fields.
+// The file starts with a base, which a compaction writes: a record that contains the number of groups, and then one
+// record with the whole state of each group. Later changes are appended. A group's record contains the group ID and a
+// raftpb.Message with the new entries, an optional snapshot, and the hard state in its Term, Vote and Commit fields.
+//
+// The base is renamed into place when it is complete, so a crash can tear only the appended records at the end of the
+// file. Open drops such a tail, which was never acknowledged. Any other bad record is damage, and Open fails, because a
+// member that forgets a vote or an entry can make the cluster lose committed writes.
+//
+// Two cases are ambiguous. Damage to the last appended record is dropped like a torn tail, and a power loss that keeps
+// only the later of the unsynced records is rejected like damage.
 package wal
 
 import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"log"
 	"math"
 	"os"
@@ -20,10 +27,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-const (
-	headerBytes = 8
-	groupBytes  = 8
-)
+// The size of a group ID, and of the number of groups.
+const numberBytes = 8
 
 // A Log keeps each group's in-memory storage in sync with the file. It is not safe for concurrent use and must not be
 // used after an error.
@@ -36,39 +41,68 @@ type Log struct {
 	mustSync bool
 }
 
-// Open replays the log file in dir into the groups' storage, truncating an incomplete last record left by a crash.
+// Open replays the log file in dir into the groups' storage, or creates the file. It truncates a torn tail. If the file
+// is damaged, Open fails and leaves it unchanged.
 func Open(dir string, groups map[uint64]*raft.MemoryStorage) (*Log, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
 	l := &Log{groups: groups, path: filepath.Join(dir, "log")}
-	rest, err := os.ReadFile(l.path)
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
+	data, err := os.ReadFile(l.path)
+	if errors.Is(err, os.ErrNotExist) {
+		return l, l.writeBase(nil)
+	}
+	if err != nil {
 		return nil, err
 	}
-	for len(rest) >= headerBytes {
-		length, sum, body := int(binary.BigEndian.Uint32(rest)), binary.BigEndian.Uint32(rest[4:]), rest[headerBytes:]
-		if length < groupBytes || length > len(body) || crc32.ChecksumIEEE(body[:length]) != sum {
-			break
-		}
-		record := &raftpb.Message{}
-		if err = proto.Unmarshal(body[groupBytes:length], record); err == nil {
-			err = l.applyRecord(binary.BigEndian.Uint64(body), record)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("invalid record in %s at offset %d: %w", l.path, l.size, err)
-		}
-		rest = body[length:]
-		l.size += headerBytes + length
+	if err := l.replay(data); err != nil {
+		return nil, fmt.Errorf("cannot load %s: invalid record at offset %d: %w", l.path, l.size, err)
 	}
-	if len(rest) > 0 {
-		log.Printf("%s: truncating an incomplete record of %d bytes at offset %d", l.path, len(rest), l.size)
+	if l.size < len(data) {
+		log.Printf("%s: truncating an incomplete record of %d bytes at offset %d", l.path, len(data)-l.size, l.size)
 	}
-	if l.file, err = os.OpenFile(l.path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600); err != nil {
+	if l.file, err = os.OpenFile(l.path, os.O_WRONLY|os.O_APPEND, 0); err != nil {
 		return nil, err
 	}
-	// Sync the file, because the previous process may have been killed between a write and its fsync.
+	// Sync even an intact file, because the previous process may have been killed between a write and its fsync.
 	return l, errors.Join(l.file.Truncate(int64(l.size)), l.file.Sync(), syncDir(dir))
+}
+
+// replay applies the records in data, and advances l.size to the end of the last one that it applied.
+func (l *Log) replay(data []byte) error {
+	first, ok := readRecord(data)
+	if !ok || len(first) != numberBytes {
+		return errors.New("the start of the file is damaged")
+	}
+	l.size = headerBytes + len(first)
+	baseRecords := binary.BigEndian.Uint64(first)
+	for applied := uint64(0); ; applied++ {
+		content, ok := readRecord(data[l.size:])
+		switch {
+		case ok:
+			if err := l.replayRecord(content); err != nil {
+				return err
+			}
+			l.size += headerBytes + len(content)
+		case applied < baseRecords:
+			return errors.New("the state that a compaction wrote is damaged")
+		case !isTornTail(data[l.size:]):
+			return errors.New("the record is damaged, and an intact one follows it")
+		default:
+			return nil
+		}
+	}
+}
+
+func (l *Log) replayRecord(content []byte) error {
+	if len(content) < numberBytes {
+		return errors.New("the record has no group ID")
+	}
+	record := &raftpb.Message{}
+	if err := proto.Unmarshal(content[numberBytes:], record); err != nil {
+		return err
+	}
+	return l.applyRecord(binary.BigEndian.Uint64(content), record)
 }
 
 // Close closes the file without flushing the buffered records.
@@ -110,8 +144,18 @@ func (l *Log) Flush() error {
 
 // Rewrite replaces the file with one that contains only each group's snapshot and the entries after it.
 func (l *Log) Rewrite() error {
-	l.pending = nil
-	for group, storage := range l.groups {
+	if err := l.file.Close(); err != nil {
+		return err
+	}
+	return l.writeBase(l.groups)
+}
+
+// writeBase replaces the file and the buffered records with the state of the given groups, and opens the new file.
+func (l *Log) writeBase(groups map[uint64]*raft.MemoryStorage) (err error) {
+	if l.pending, err = appendRecord(nil, binary.BigEndian.AppendUint64(nil, uint64(len(groups)))); err != nil {
+		return err
+	}
+	for group, storage := range groups {
 		record, err := fullRecord(storage)
 		if err == nil {
 			err = l.encode(group, record)
@@ -120,19 +164,12 @@ func (l *Log) Rewrite() error {
 			return err
 		}
 	}
-	file, err := os.OpenFile(l.path+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY|os.O_APPEND, 0o600)
-	if err != nil {
+	if err := ReplaceFile(l.path, l.pending); err != nil {
 		return err
 	}
-	old := l.file
-	l.file, l.size, l.mustSync = file, 0, true
-	if err := errors.Join(old.Close(), l.Flush()); err != nil {
-		return err
-	}
-	if err := os.Rename(file.Name(), l.path); err != nil {
-		return err
-	}
-	return syncDir(filepath.Dir(l.path))
+	l.size, l.pending, l.mustSync = len(l.pending), nil, false
+	l.file, err = os.OpenFile(l.path, os.O_WRONLY|os.O_APPEND, 0)
+	return err
 }
 
 func fullRecord(storage *raft.MemoryStorage) (*raftpb.Message, error) {
@@ -152,14 +189,14 @@ func newRecord(state *raftpb.HardState, snapshot *raftpb.Snapshot, entries []*ra
 }
 
 func (l *Log) encode(group uint64, record *raftpb.Message) error {
-	body, err := proto.MarshalOptions{}.MarshalAppend(binary.BigEndian.AppendUint64(nil, group), record)
-	if len(body) > math.MaxUint32 {
-		return fmt.Errorf("record for group %d is too large: %d bytes (limit 4 GiB)", group, len(body))
+	content, err := proto.MarshalOptions{}.MarshalAppend(binary.BigEndian.AppendUint64(nil, group), record)
+	if err == nil {
+		l.pending, err = appendRecord(l.pending, content)
 	}
-	l.pending = binary.BigEndian.AppendUint32(l.pending, uint32(len(body)))
-	l.pending = binary.BigEndian.AppendUint32(l.pending, crc32.ChecksumIEEE(body))
-	l.pending = append(l.pending, body...)
-	return err
+	if err != nil {
+		return fmt.Errorf("cannot encode a record of group %d: %w", group, err)
+	}
+	return nil
 }
 
 func (l *Log) applyRecord(group uint64, record *raftpb.Message) error {
@@ -175,12 +212,4 @@ func (l *Log) applyRecord(group uint64, record *raftpb.Message) error {
 	}
 	return errors.Join(storage.Append(record.Entries),
 		storage.SetHardState(&raftpb.HardState{Term: record.Term, Vote: record.Vote, Commit: record.Commit}))
-}
-
-func syncDir(path string) error {
-	dir, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
 }

@@ -16,6 +16,7 @@ import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.session.Member;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.AcknowledgedWrites;
+import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.NodeSocket;
 import dev.rafthttp.testkit.Toolchains;
 import dev.rafthttp.testkit.WriteLoad;
@@ -49,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("upgrade")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class RollingUpgradeIT {
+    private static final String EXAMPLE = "examples/etcd-raft";
     private static final int GROUPS = 8;
     private static final int WRITES_PER_PHASE = 30;
 
@@ -80,10 +82,9 @@ class RollingUpgradeIT {
     /** Upgrades the nodes and sidecars of an examples/etcd-raft/sharded cluster under write load. */
     @Test
     void shouldKeepWritesDuringRollingUpgrade() throws IOException {
-        // The example has another name in baselines from before the first release.
-        String example = Files.exists(baseline().resolve("examples/go-raft")) ? "go-raft" : "etcd-raft";
-        Path oldNode = build(baseline().resolve("examples/" + example).toString(), "old-node");
-        Path newNode = build("examples/etcd-raft", "new-node");
+        Path oldNode = buildOldNode();
+        Path newNode = directory.resolve("new-node");
+        Toolchains.go(EXAMPLE, "build", "-o", newNode, "./sharded").check();
         for (String id : List.of("a", "b", "c")) {
             addMember(id);
         }
@@ -194,9 +195,19 @@ class RollingUpgradeIT {
         return node;
     }
 
-    private Path build(String module, String name) {
-        Path program = directory.resolve(name);
-        Toolchains.go(module, "build", "-o", program, "./sharded").check();
+    /** Builds the baseline's store with the current log format, because the example cannot read earlier formats. */
+    private Path buildOldNode() throws IOException {
+        // The example has another name in baselines from before the first release.
+        Path module = baseline().resolve(Files.exists(baseline().resolve(EXAMPLE)) ? EXAMPLE : "examples/go-raft");
+        Map<String, String> sources = Stream.of("internal/wal/wal.go", "internal/wal/record.go")
+                .collect(Collectors.toMap(
+                        file -> file,
+                        file -> Checkout.resolve(EXAMPLE).resolve(file).toString()));
+        Path overlay =
+                Files.writeString(directory.resolve("overlay.json"), new Gson().toJson(Map.of("Replace", sources)));
+        Path program = directory.resolve("old-node");
+        Toolchains.go(module.toString(), "build", "-overlay", overlay, "-o", program, "./sharded")
+                .check();
         return program;
     }
 
