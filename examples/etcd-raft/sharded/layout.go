@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"rafthttp-example/etcd-raft/internal/wal"
 )
 
 const (
@@ -45,10 +47,11 @@ func (l layout) pin(dir string) error {
 	want := fmt.Sprintf("member %x of %x with %d groups", l.local, l.members, l.groups)
 	found, err := os.ReadFile(path)
 	switch {
-	case err != nil && !errors.Is(err, os.ErrNotExist):
+	case errors.Is(err, os.ErrNotExist):
+		// A partly written file would look like a different layout, and prevent the next start.
+		return errors.Join(os.MkdirAll(dir, 0o700), wal.ReplaceFile(path, []byte(want)))
+	case err != nil:
 		return err
-	case len(found) == 0:
-		return errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(path, []byte(want), 0o600))
 	case string(found) != want:
 		return fmt.Errorf("layout mismatch: %s was created for %s, but the options specify %s", dir, found, want)
 	}
