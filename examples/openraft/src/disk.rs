@@ -1,6 +1,5 @@
 use std::collections::BTreeMap;
-use std::fs::{self, File};
-use std::io::{BufWriter, Error, Result, Write};
+use std::io::{Error, Result};
 use std::ops::RangeBounds;
 use std::path::Path;
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -13,7 +12,8 @@ use openraft::type_config::TypeConfigExt;
 use openraft::type_config::alias::{EntryOf, LogIdOf, VoteOf};
 use serde::{Deserialize, Serialize};
 
-use crate::{Types, record};
+use crate::Types;
+use crate::record::RecordFile;
 
 #[derive(Clone, Serialize, Deserialize)]
 enum Change {
@@ -57,22 +57,18 @@ pub struct Disk {
 }
 
 impl Disk {
-    /// Loads the log file, truncating an incomplete last record left by a crash.
+    /// Loads or creates the log file. Fails if the file is damaged.
     pub fn open(directory: &Path) -> Result<Disk> {
         let (path, mut log) = (directory.join("log"), Log::default());
-        let file = File::options().create(true).append(true).open(&path)?;
-        let all = fs::read(&path)?;
-        let mut rest = &all[..];
-        while let Some((data, next)) = record::decode(rest) {
-            log.apply(rmp_serde::from_slice(data).map_err(Error::other)?);
-            rest = next;
-        }
-        file.set_len((all.len() - rest.len()) as u64)?;
-        file.sync_all()?;
-        File::open(directory)?.sync_all()?;
+        let file = RecordFile::open(&path, |mut content| {
+            while !content.is_empty() {
+                log.apply(rmp_serde::from_read(&mut content).map_err(Error::other)?);
+            }
+            Ok(())
+        })?;
         let (jobs, queue) = channel();
         thread::spawn(move || {
-            if let Err(error) = run_jobs(&path, file, &queue) {
+            if let Err(error) = run_jobs(file, &queue) {
                 eprintln!("failed to write {}: {error}", path.display());
                 process::exit(1);
             }
@@ -87,42 +83,32 @@ impl Disk {
     }
 }
 
-fn run_jobs(path: &Path, mut file: File, jobs: &Receiver<Job>) -> Result<()> {
+fn run_jobs(mut file: RecordFile, jobs: &Receiver<Job>) -> Result<()> {
     for first in jobs {
         let mut callbacks = Vec::new();
         // The waiting jobs share one sync.
         for job in iter::once(first).chain(jobs.try_iter()).collect::<Vec<_>>() {
             match job {
                 Job::Append(changes, flushed) => {
-                    write(&mut file, &changes)?;
+                    file.append(&encode(&changes)?)?;
                     callbacks.push(flushed);
                 }
-                Job::Replace(changes) => file = replace(path, |file| write(file, &changes))?,
+                Job::Replace(changes) => file.compact(&encode(&changes)?)?,
             }
         }
-        file.sync_data()?;
+        file.sync()?;
         callbacks.into_iter().for_each(|flushed| flushed.io_completed(Ok(())));
     }
     Ok(())
 }
 
-fn write(file: &mut impl Write, changes: &[Change]) -> Result<()> {
+/// Returns the content of one record.
+fn encode(changes: &[Change]) -> Result<Vec<u8>> {
+    let mut content = Vec::new();
     for change in changes {
-        file.write_all(&record::encode(&rmp_serde::to_vec(change).map_err(Error::other)?))?;
+        rmp_serde::encode::write(&mut content, change).map_err(Error::other)?;
     }
-    Ok(())
-}
-
-/// Replaces a file atomically and durably, and returns it for appending.
-pub fn replace(path: &Path, write: impl FnOnce(&mut BufWriter<File>) -> Result<()>) -> Result<File> {
-    let new = path.with_extension("new");
-    let mut writer = BufWriter::new(File::create(&new)?);
-    write(&mut writer)?;
-    let file = writer.into_inner()?;
-    file.sync_all()?;
-    fs::rename(new, path)?;
-    File::open(path.with_file_name("."))?.sync_all()?;
-    Ok(file)
+    Ok(content)
 }
 
 impl RaftLogReader<Types> for Disk {

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use tokio::fs::File;
 use tokio::task::block_in_place;
 
-use crate::{Types, disk};
+use crate::{Types, record};
 
 /// A key and its new value.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -68,7 +68,7 @@ impl Machine {
         let mut saved = self.saved.lock().await;
         if saved.last_log_id < state.meta.last_log_id {
             let write = |file: &mut _| rmp_serde::encode::write(file, state).map_err(Error::other);
-            block_in_place(|| disk::replace(&self.path, write))?;
+            block_in_place(|| record::replace_file(&self.path, write))?;
             *saved = state.meta.clone();
         }
         Ok(())

@@ -1,19 +1,17 @@
-use std::fs::{self, File, OpenOptions};
-use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::Path;
+use std::{fs, io};
 
 use protobuf::Message as _;
 use raft::eraftpb::{Entry, HardState, Message, Snapshot};
 use raft::{Error, GetEntriesContext as Context, RaftState, Storage, StorageError};
 
-use crate::{Result, record};
+use crate::Result;
+use crate::record::RecordFile;
 
-/// Persists the Raft state in one file. Each record consists of a length, a checksum, and a
-/// `Message`. The message stores the new entries in `entries` and the hard state in `context`. The
-/// first record may also contain a snapshot.
+/// Persists the Raft state in one file. Each record is a `Message`, which stores the new entries in
+/// `entries` and the hard state in `context`. The first record may also contain a snapshot.
 pub struct Disk {
-    path: PathBuf,
-    file: File,
+    file: RecordFile,
     state: HardState,
     snapshot: Snapshot,
     /// The log. The first entry is a placeholder: only its index and term are used.
@@ -21,41 +19,30 @@ pub struct Disk {
 }
 
 impl Disk {
-    /// Loads the log file, truncating an incomplete last record left by a crash.
+    /// Loads or creates the log file. Fails if the file is damaged.
     pub fn open(dir: &str) -> Result<Disk> {
         fs::create_dir_all(dir)?;
-        let path = Path::new(dir).join("log");
-        let file = OpenOptions::new().create(true).append(true).open(&path)?;
-        let (state, snapshot, entries) = (HardState::default(), Snapshot::default(), vec![Entry::default()]);
-        let mut disk = Disk { path, file, state, snapshot, entries };
-        let all = fs::read(&disk.path)?;
-        let mut rest = &all[..];
-        while let Some((bytes, next)) = record::decode(rest) {
-            let mut record = Message::parse_from_bytes(bytes)?;
-            disk.state = HardState::parse_from_bytes(&record.context)?;
+        let (mut state, mut snapshot, mut entries) =
+            (HardState::default(), Snapshot::default(), vec![Entry::default()]);
+        let file = RecordFile::open(&Path::new(dir).join("log"), |content| {
+            let mut record = Message::parse_from_bytes(content).map_err(io::Error::other)?;
+            state = HardState::parse_from_bytes(&record.context).map_err(io::Error::other)?;
             if !record.get_snapshot().is_empty() {
-                disk.snapshot = record.take_snapshot();
-                disk.entries.clear();
+                snapshot = record.take_snapshot();
+                entries.clear();
             }
-            disk.append(&record.entries);
-            rest = next;
-        }
-        disk.file.set_len((all.len() - rest.len()) as u64)?;
-        Ok(disk)
-    }
-
-    /// Appends entries, replacing any existing entries from the same index onward.
-    fn append(&mut self, entries: &[Entry]) {
-        self.entries.retain(|old| entries.first().is_none_or(|new| old.index < new.index));
-        self.entries.extend_from_slice(entries);
+            append(&mut entries, &record.entries);
+            Ok(())
+        })?;
+        Ok(Disk { file, state, snapshot, entries })
     }
 
     /// Persists new entries and, if given, a new hard state.
     pub fn write(&mut self, state: Option<&HardState>, entries: &[Entry]) -> Result<()> {
         self.state = state.unwrap_or(&self.state).clone();
-        self.append(entries);
-        self.file.write_all(&record(&self.state, entries, Snapshot::default())?)?;
-        Ok(self.file.sync_data()?)
+        append(&mut self.entries, entries);
+        self.file.append(&record(&self.state, entries, Snapshot::default())?)?;
+        Ok(self.file.sync()?)
     }
 
     /// Rewrites the file so that it contains the snapshot and all later entries. Up to `kept`
@@ -69,20 +56,21 @@ impl Disk {
         self.entries.retain(|entry| entry.index + kept >= index);
         (self.state.term, self.state.commit) = (self.state.term.max(term), self.state.commit.max(index));
         self.snapshot = snapshot;
-        let new = self.path.with_extension("new");
-        self.file = File::create(&new)?;
-        self.file.write_all(&record(&self.state, &self.entries, self.snapshot.clone())?)?;
-        self.file.sync_all()?;
-        fs::rename(new, &self.path)?;
-        Ok(File::open(self.path.parent().unwrap_or(Path::new(".")))?.sync_all()?)
+        Ok(self.file.compact(&record(&self.state, &self.entries, self.snapshot.clone())?)?)
     }
+}
+
+/// Appends entries, replacing any existing entries from the same index onward.
+fn append(log: &mut Vec<Entry>, entries: &[Entry]) {
+    log.retain(|old| entries.first().is_none_or(|new| old.index < new.index));
+    log.extend_from_slice(entries);
 }
 
 fn record(state: &HardState, entries: &[Entry], snapshot: Snapshot) -> Result<Vec<u8>> {
     let mut record = Message { context: state.write_to_bytes()?.into(), ..Message::default() };
     record.set_entries(entries.to_vec().into());
     record.set_snapshot(snapshot);
-    Ok(record::encode(&record.write_to_bytes()?))
+    Ok(record.write_to_bytes()?)
 }
 
 impl Storage for Disk {
