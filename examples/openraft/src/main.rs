@@ -18,6 +18,7 @@ use std::sync::Arc;
 
 use disk::Disk;
 use machine::{Machine, Put};
+use openraft::errors::Fatal;
 use openraft::impls::leader_id_std::LeaderId;
 use openraft::{BasicNode, Config, Raft, SnapshotPolicy};
 use process::{Options, Result};
@@ -67,10 +68,16 @@ async fn run(options: Options) -> Result<()> {
         store.transfer_leadership().await;
     };
     let on_event = |event| drop(tokio::spawn(store.clone().handle_event(event)));
-    select! {
-        result = server.serve(raft, || machine.clone().temporary_file(), on_event) => result?,
-        () = stopped => {}
-    }
+    let result = select! {
+        result = server.serve(raft.clone(), || machine.clone().temporary_file(), on_event) => {
+            result?;
+            // The server returns without an error when Raft has stopped. The metrics do not record a panic, but any
+            // later call to Raft fails with the cause.
+            let cause = raft.is_initialized().await.err().unwrap_or(Fatal::Stopped);
+            Err(format!("Raft has stopped: {cause}").into())
+        }
+        () = stopped => Ok(()),
+    };
     network.client().close().await;
-    Ok(store.metrics().running_state?)
+    result
 }

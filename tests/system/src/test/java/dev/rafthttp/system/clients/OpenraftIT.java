@@ -1,10 +1,12 @@
 package dev.rafthttp.system.clients;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.testkit.Toolchains;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Tests examples/openraft. */
 @Tag("rust")
@@ -26,6 +28,15 @@ class OpenraftIT extends RaftStoreChecks {
         await("removal of " + removed)
                 .atMost(RaftMember.TIMEOUT)
                 .until(() -> remaining.status().get("members").getAsInt() == 3);
+    }
+
+    /** In a debug build, an assertion in the leader's Raft panics when a follower has lost its log. */
+    @Test
+    void shouldExitWithFailureWhenRaftHasStopped() throws Exception {
+        RaftMember leader = loseFollowerLog().leader();
+
+        assertThat(leader.awaitNodeExit()).isEqualTo(1);
+        assertThat(nodeLog(leader)).contains("Raft has stopped");
     }
 
     /** Not a test here: the adapter never marks a member as removed. */

@@ -140,8 +140,7 @@ abstract class RaftStoreChecks {
                 });
                 writers.awaitProgress();
                 assertThat(member.terminate()).containsExactly(0, 0);
-                assertThat(Files.readString(directory.resolve(member.id()).resolve("node.log")))
-                        .contains("MsgTimeoutNow");
+                assertThat(nodeLog(member)).contains("MsgTimeoutNow");
                 writers.awaitProgress();
                 member.startSidecar();
                 member.startNode(program, urls());
@@ -237,6 +236,26 @@ abstract class RaftStoreChecks {
         }
     }
 
+    /** The leader, and a follower that has restarted without the log entries that it acknowledged to that leader. */
+    record LostLog(RaftMember leader, RaftMember follower) {}
+
+    /** Starts a cluster, and restarts one follower with an empty data directory. */
+    LostLog loseFollowerLog() throws IOException {
+        StoreCluster.start(program, directory, members);
+        members.forEach(member -> member.requestUntilOk("PUT", "/kv/started", ""));
+        RaftMember follower = follower();
+        RaftMember leader = leader();
+        follower.killNode();
+        Path home = directory.resolve(follower.id());
+        Files.move(home.resolve("data"), home.resolve("lost"));
+        follower.startNode(program, urls());
+        return new LostLog(leader, follower);
+    }
+
+    String nodeLog(RaftMember member) throws IOException {
+        return Files.readString(directory.resolve(member.id()).resolve("node.log"));
+    }
+
     private RaftMember leader() {
         String id = members.get(0).leader();
         return members.stream().filter(each -> each.id().equals(id)).findFirst().orElseThrow();
@@ -255,8 +274,7 @@ abstract class RaftStoreChecks {
 
         await("catch-up of " + stopped).atMost(RaftMember.TIMEOUT).until(() -> stopped.applied() >= applied);
         assertThat(stopped.requestUntilOk("GET", "/kv/key-0", "")).isEqualTo("value-0");
-        assertThat(Files.readString(directory.resolve(stopped.id()).resolve("node.log")))
-                .contains("restored snapshot");
+        assertThat(nodeLog(stopped)).contains("restored snapshot");
     }
 
     private void restartLeaderSidecar() throws IOException {
