@@ -58,7 +58,15 @@ class PythonRaftIT extends RaftStoreChecks {
     }
 
     @Test
-    void shouldPassSidecarReportsToRaft(@TempDir Path directory) {
+    void shouldExitWhenLogWasLost() throws Exception {
+        RaftMember follower = loseFollowerLog().follower();
+
+        assertThat(follower.awaitNodeExit()).isEqualTo(3);
+        assertThat(nodeLog(follower)).contains("the log was lost");
+    }
+
+    @Test
+    void shouldRecoverFromLosses(@TempDir Path directory) {
         VirtualEnvironment.create(directory.resolve("venv"))
                 .python("-B", Checkout.resolve("tests/system/src/test/python-raft/test_node.py"))
                 .env("PYTHONPATH", Checkout.resolve("examples/python-raft"))
