@@ -31,6 +31,9 @@ final class Raft {
     /** The shortest election timeout. It counts ticks, not time, so a slow sync does not trigger an election. */
     static final int ELECTION_TICKS = 10;
 
+    /** A leader steps down after this long without a majority. By then, every follower's election timer has expired. */
+    static final int STEP_DOWN_TICKS = 2 * ELECTION_TICKS;
+
     /** How long the leader waits for a response to an append before it assumes a loss. */
     static final int RETRY_TICKS = 5;
 
@@ -47,6 +50,7 @@ final class Raft {
 
         long nextIndex;
         int ticksUntilRetry;
+        long ticksSinceResponse;
         boolean isReachable = true;
         boolean isSendingSnapshot;
 
@@ -100,6 +104,7 @@ final class Raft {
     void tick() {
         if (isLeader()) {
             followers.forEach(this::tickFollower);
+            stepDownWithoutMajority();
         } else if (--ticksUntilElection == 0) {
             campaign();
         }
@@ -313,6 +318,19 @@ final class Raft {
         long commit = Math.min(commitIndex, follower.matchIndex);
         send(MessageType.MsgHeartbeat, peer, Message.newBuilder().setCommit(commit));
         follower.ticksUntilRetry = Math.max(0, follower.ticksUntilRetry - 1);
+        follower.ticksSinceResponse++;
+    }
+
+    /** A leader that cannot commit must fail its proposals, so that their clients can try another member. */
+    private void stepDownWithoutMajority() {
+        long responsive = followers.values().stream()
+                .filter(follower -> follower.ticksSinceResponse < STEP_DOWN_TICKS)
+                .count();
+        if (responsive + 1 < majority()) {
+            LOG.warn("member {} steps down in term {}: no majority responds", new MemberId(id), storage.term());
+            become(Role.FOLLOWER);
+            resetElectionTimer();
+        }
     }
 
     private void onFollowerResponse(Message response) {
@@ -321,6 +339,7 @@ final class Raft {
             return;
         }
         follower.isReachable = true;
+        follower.ticksSinceResponse = 0;
         if (response.getType() == MessageType.MsgHeartbeatResp) {
             return;
         }

@@ -65,9 +65,14 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
     private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor(this::newRaftThread);
     private final AtomicBoolean isStopping = new AtomicBoolean();
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+    private final Proposals<R> proposals = new Proposals<>();
     private volatile @Nullable Thread raftThread;
 
-    private final Map<EntryId, CompletableFuture<R>> proposals = new HashMap<>();
+    /** The leader as of the last flush, for threads that may not ask Raft. */
+    private volatile @Nullable MemberId leader;
+
+    // Confined to the Raft thread.
+    private final Map<EntryId, CompletableFuture<R>> appended = new HashMap<>();
     private long appliedIndex;
     private boolean isFlushScheduled;
 
@@ -120,8 +125,8 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
      * @param command from 1 to {@link #MAX_COMMAND_BYTES} bytes
      * @return a future for the result of {@link StateMachine#apply} on this member. It usually completes on the Raft
      *     thread, so its dependent actions must not block. It fails with {@link NotAppendedException} if this member is
-     *     not the leader or has stopped, and with {@link OutcomeUnknownException} if it loses its leadership or stops
-     *     before it has applied the command
+     *     not the leader, has too many uncommitted bytes or has stopped. It fails with {@link OutcomeUnknownException}
+     *     if this member loses its leadership or stops before it has applied the command
      * @throws IllegalArgumentException if the command is empty or too large
      */
     public CompletableFuture<R> propose(ByteString command) {
@@ -129,24 +134,27 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
             throw new IllegalArgumentException(
                     "a command must have 1 to " + MAX_COMMAND_BYTES + " bytes, but has " + command.size());
         }
-        CompletableFuture<R> result = new CompletableFuture<>();
-        try {
-            executor.execute(() -> append(command, result));
-        } catch (RejectedExecutionException hasStopped) {
-            result.completeExceptionally(hasStopped());
+        CompletableFuture<R> proposal = new CompletableFuture<>();
+        if (!proposals.tryAdd(proposal, command)) {
+            return CompletableFuture.failedFuture(new NotAppendedException(
+                    "member " + config.id() + " has reached its limit of " + Proposals.MAX_BYTES + " uncommitted bytes",
+                    leader));
         }
-        return result;
+        try {
+            executor.execute(() -> handle(() -> append(command, proposal)));
+        } catch (RejectedExecutionException e) {
+            proposals.fail(proposal, hasStopped());
+        }
+        return proposal;
     }
 
     private void append(ByteString command, CompletableFuture<R> proposal) {
-        if (isStopping.get()) {
-            proposal.completeExceptionally(hasStopped());
-        } else if (raft.isLeader()) {
-            proposals.put(new EntryId(storage.term(), storage.lastIndex() + 1), proposal);
-            handle(() -> raft.propose(command));
+        if (raft.isLeader()) {
+            appended.put(new EntryId(storage.term(), storage.lastIndex() + 1), proposal);
+            raft.propose(command);
         } else {
-            proposal.completeExceptionally(
-                    new NotAppendedException("member " + config.id() + " is not the leader", raft.leader()));
+            proposals.fail(
+                    proposal, new NotAppendedException("member " + config.id() + " is not the leader", raft.leader()));
         }
     }
 
@@ -206,11 +214,12 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
     /** Syncs before it sends, because a vote or an acknowledgement promises that its state survives a crash. */
     private void flush() throws IOException {
         isFlushScheduled = false;
+        leader = raft.leader();
         storage.sync();
         send(raft.advance());
         applyCommitted();
         if (!raft.isLeader()) {
-            failProposals("is no longer the leader");
+            failAppended("is no longer the leader");
         }
         if (appliedIndex - storage.snapshot().getIndex() >= config.snapshotEvery()) {
             storage.compact(appliedIndex, stateMachine);
@@ -243,19 +252,19 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
             // Each leader begins its term with an empty entry.
             if (!entry.getData().isEmpty()) {
                 R result = stateMachine.apply(appliedIndex, entry.getData());
-                CompletableFuture<R> proposal = proposals.remove(new EntryId(entry.getTerm(), appliedIndex));
+                CompletableFuture<R> proposal = appended.remove(new EntryId(entry.getTerm(), appliedIndex));
                 if (proposal != null) {
-                    proposal.complete(result);
+                    proposals.complete(proposal, result);
                 }
             }
         }
     }
 
-    private void failProposals(String reason) {
-        for (CompletableFuture<R> proposal : proposals.values()) {
-            proposal.completeExceptionally(new OutcomeUnknownException("member " + config.id() + " " + reason));
+    private void failAppended(String reason) {
+        for (CompletableFuture<R> proposal : appended.values()) {
+            proposals.fail(proposal, new OutcomeUnknownException("member " + config.id() + " " + reason));
         }
-        proposals.clear();
+        appended.clear();
     }
 
     /** Returns a future that completes when the node has released its resources. It fails with what stopped the node. */
@@ -291,7 +300,8 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
             cause = failure == null ? e : failure;
         }
         executor.shutdown();
-        failProposals("has stopped");
+        failAppended("has stopped");
+        proposals.failAll(hasStopped());
         if (cause == null) {
             stopped.complete(null);
         } else {

@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.SnapshotMetadata;
@@ -40,6 +41,9 @@ import java.util.zip.CRC32C;
 final class Storage implements Closeable {
     /** No member has the ID 0. */
     static final long NO_VOTE = 0;
+
+    /** Roughly the heap that an entry needs besides its command. Without it, tiny commands would evade every limit. */
+    private static final int ENTRY_OVERHEAD_BYTES = 128;
 
     /** A record begins with the length and the checksum of its content. */
     private static final int HEADER_BYTES = 2 * Integer.BYTES;
@@ -80,6 +84,11 @@ final class Storage implements Closeable {
             lock.close();
             throw e;
         }
+    }
+
+    /** Returns what the entry for a command counts toward the limits in bytes. */
+    static int sizeOf(ByteString command) {
+        return command.size() + ENTRY_OVERHEAD_BYTES;
     }
 
     long term() {

@@ -193,6 +193,37 @@ class RaftNodeTest {
     }
 
     @Test
+    void shouldStepDownOnlyWhenNoMajorityResponds() throws Exception {
+        lead();
+        CompletableFuture<Integer> proposal = propose("a");
+        tick(Raft.STEP_DOWN_TICKS - 1);
+        deliver(from(2, MsgHeartbeatResp));
+        tick(Raft.STEP_DOWN_TICKS - 1);
+        assertThat(proposal).isNotDone();
+
+        tick(1);
+
+        assertThat(failureOf(proposal)).isInstanceOf(OutcomeUnknownException.class);
+        assertThat(rejectionOf(propose("b")).leader()).isEmpty();
+    }
+
+    @Test
+    void shouldRejectProposalsWhileUncommittedBytesAreAtLimit() throws Exception {
+        lead();
+        for (int i = 0; i < Proposals.MAX_BYTES / LARGEST.length(); i++) {
+            // A client that gives up does not remove its entry from the log.
+            propose(LARGEST).cancel(false);
+        }
+        assertThat(rejectionOf(propose(LARGEST)).leader()).contains(new MemberId(1));
+
+        deliver(from(2, MsgAppResp).setIndex(2));
+
+        CompletableFuture<Integer> accepted = propose(LARGEST);
+        awaitFlush();
+        assertThat(accepted).isNotDone();
+    }
+
+    @Test
     void shouldStopWhenStateMachineThrowsUndeclaredCheckedException() throws Exception {
         lead();
         Exception undeclared = new TimeoutException();
