@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -30,6 +31,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Joins {@link Raft} to a transport, a disk and a state machine. This is the class to copy. Thread-safe.
@@ -42,6 +45,9 @@ import org.jspecify.annotations.Nullable;
 public final class RaftNode<R extends @Nullable Object> implements AutoCloseable {
     /** Keeps a MsgApp well below the transport's size limit. The transport drops a larger message every time. */
     public static final int MAX_COMMAND_BYTES = 64 << 10;
+
+    private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
     /** Builds the node's transport: the library, a sidecar's client, or a test double. */
     @FunctionalInterface
@@ -141,7 +147,12 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
                     leader));
         }
         try {
-            executor.execute(() -> handle(() -> append(command, proposal)));
+            // Checked after tryAdd, so that a concurrent close finds every proposal that passes.
+            if (isStopping.get()) {
+                proposals.fail(proposal, hasStopped());
+            } else {
+                executor.execute(() -> handle(() -> append(command, proposal)));
+            }
         } catch (RejectedExecutionException e) {
             proposals.fail(proposal, hasStopped());
         }
@@ -273,15 +284,26 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
     }
 
     /**
-     * Stops the node as a crash would: what it has not synced is lost. Idempotent. Waits until the node has stopped,
-     * except on the Raft thread, which cannot wait for itself. On one of the transport's threads, such as in a
-     * listener, that wait may last for the transport's close timeout.
+     * Stops the node as a crash would: what it has not synced is lost. Idempotent. Waits up to 10 s for the node to
+     * stop, except on the Raft thread, which cannot wait for itself. {@link #stopped} reveals whether it has.
      */
     @Override
     public void close() {
+        close(CLOSE_TIMEOUT);
+    }
+
+    /** The Raft thread may never return: a disk can hang, and {@code System.exit} waits for a hook that closes. */
+    void close(Duration timeout) {
         stop(null);
-        if (!Thread.currentThread().equals(raftThread)) {
-            stopped.exceptionally(ignored -> null).join();
+        if (Thread.currentThread().equals(raftThread)) {
+            return;
+        }
+        boolean hasStopped = stopped.handle((result, failure) -> true)
+                .completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+        if (!hasStopped) {
+            LOG.warn("member {} has not stopped within {} ms", config.id(), timeout.toMillis());
+            proposals.failAll(new OutcomeUnknownException("member " + config.id() + " was closed"));
         }
     }
 

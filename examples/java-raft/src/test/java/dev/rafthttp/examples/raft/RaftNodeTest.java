@@ -193,6 +193,33 @@ class RaftNodeTest {
     }
 
     @Test
+    void shouldReturnFromCloseAndFailProposalsWhenStateMachineHangs() throws Exception {
+        lead();
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        onApply = digest -> {
+            replica.add(digest);
+            released.join();
+        };
+        CompletableFuture<Integer> applying = propose("a");
+        transport.deliver(from(2, MsgAppResp).setIndex(2));
+        replica.take();
+        CompletableFuture<Integer> queued = propose("b");
+
+        try {
+            assertThat(CompletableFuture.runAsync(() -> node.close(Duration.ofMillis(1))))
+                    .succeedsWithin(TIMEOUT);
+
+            assertThat(failureOf(applying)).isInstanceOf(OutcomeUnknownException.class);
+            assertThat(queued).isCompletedExceptionally();
+            assertThat(failureOf(propose("c"))).isInstanceOf(NotAppendedException.class);
+            assertThat(node.stopped()).isNotDone();
+        } finally {
+            released.complete(null);
+        }
+        assertThat(node.stopped()).succeedsWithin(TIMEOUT);
+    }
+
+    @Test
     void shouldStepDownOnlyWhenNoMajorityResponds() throws Exception {
         lead();
         CompletableFuture<Integer> proposal = propose("a");
