@@ -34,7 +34,7 @@ final class Raft {
     /** A leader steps down after this long without a majority. By then, every follower's election timer has expired. */
     static final int STEP_DOWN_TICKS = 2 * ELECTION_TICKS;
 
-    /** How long the leader waits for a response to an append before it assumes a loss. */
+    /** How long the leader waits for a response to an append before it probes, and after a failed snapshot. */
     static final int RETRY_TICKS = 5;
 
     private enum Role {
@@ -48,7 +48,13 @@ final class Raft {
         /** The last entry that the follower has confirmed to be the same as the leader's. */
         long matchIndex;
 
+        /** The first entry of the append in flight, or else of the next one. */
         long nextIndex;
+
+        /** The last entry of the append in flight, or 0 if there is none. */
+        long sentIndex;
+
+        boolean hasProbed;
         int ticksUntilRetry;
         long ticksSinceResponse;
         boolean isReachable = true;
@@ -56,6 +62,13 @@ final class Raft {
 
         Progress(long nextIndex) {
             this.nextIndex = nextIndex;
+        }
+
+        /** Stops waiting for the append in flight, which has arrived or is lost. */
+        void endAppend() {
+            sentIndex = 0;
+            hasProbed = false;
+            ticksUntilRetry = 0;
         }
     }
 
@@ -143,12 +156,12 @@ final class Raft {
         }
     }
 
-    /** Stops sending entries to a follower until it responds to a heartbeat. */
+    /** Treats the append in flight as lost, and sends no other until the follower responds to a heartbeat. */
     void reportUnreachable(long peer) {
         Progress follower = followers.get(peer);
         if (follower != null) {
             follower.isReachable = false;
-            follower.ticksUntilRetry = 0;
+            follower.endAppend();
         }
     }
 
@@ -265,18 +278,16 @@ final class Raft {
     }
 
     private void onAppend(Message append) {
-        if (append.getIndex() < commitIndex) {
-            // The previous entry may be in the snapshot by now, but committed entries always match.
-            acknowledge(append, commitIndex);
-        } else if (storage.contains(append.getIndex(), append.getLogTerm())) {
+        // Committed entries always match. They may be in the snapshot by now, and so cannot be compared.
+        if (append.getIndex() < commitIndex || storage.contains(append.getIndex(), append.getLogTerm())) {
             for (Entry entry : append.getEntriesList()) {
                 // A repeated append must not truncate the entries that have followed it.
-                if (!storage.contains(entry.getIndex(), entry.getTerm())) {
+                if (entry.getIndex() > commitIndex && !storage.contains(entry.getIndex(), entry.getTerm())) {
                     storage.append(entry);
                 }
             }
             // This is not the length of the log, which may end with entries that the leader does not have.
-            long matchIndex = append.getIndex() + append.getEntriesCount();
+            long matchIndex = Math.max(commitIndex, append.getIndex() + append.getEntriesCount());
             commitIndex = Math.max(commitIndex, Math.min(append.getCommit(), matchIndex));
             acknowledge(append, matchIndex);
         } else {
@@ -343,14 +354,20 @@ final class Raft {
         if (response.getType() == MessageType.MsgHeartbeatResp) {
             return;
         }
-        // Responses may be late or repeated. Those that say nothing new must not trigger another append.
-        if (!response.getReject() && response.getIndex() > follower.matchIndex) {
-            follower.matchIndex = response.getIndex();
-            follower.nextIndex = follower.matchIndex + 1;
-            follower.ticksUntilRetry = 0;
-        } else if (response.getReject() && response.getIndex() == follower.nextIndex - 1) {
+        // Responses may be late or repeated. Only those about the append in flight may trigger another one.
+        long index = response.getIndex();
+        if (index <= follower.matchIndex) {
+            return;
+        }
+        if (!response.getReject()) {
+            follower.matchIndex = index;
+            follower.nextIndex = Math.max(follower.nextIndex, index + 1);
+            if (index >= follower.sentIndex) {
+                follower.endAppend();
+            }
+        } else if (index == follower.nextIndex - 1 || (follower.hasProbed && index == follower.sentIndex)) {
             follower.nextIndex = Math.max(follower.matchIndex, response.getRejectHint()) + 1;
-            follower.ticksUntilRetry = 0;
+            follower.endAppend();
         }
     }
 
@@ -371,23 +388,30 @@ final class Raft {
         if (isWaiting || follower.matchIndex == storage.lastIndex()) {
             return;
         }
-        long previous = follower.nextIndex - 1;
+        boolean isInFlight = follower.sentIndex > 0;
+        long previous = isInFlight ? follower.sentIndex : follower.nextIndex - 1;
         if (previous < storage.snapshot().getIndex()) {
+            follower.endAppend();
             follower.isSendingSnapshot = true;
             send(
                     MessageType.MsgSnap,
                     peer,
                     Message.newBuilder().setSnapshot(Snapshot.newBuilder().setMetadata(storage.snapshot())));
-        } else {
-            follower.ticksUntilRetry = RETRY_TICKS;
-            send(
-                    MessageType.MsgApp,
-                    peer,
-                    Message.newBuilder()
-                            .setIndex(previous)
-                            .setLogTerm(storage.termAt(previous))
-                            .addAllEntries(storage.entriesAfter(previous, maxEntriesPerMessage))
-                            .setCommit(commitIndex));
+            return;
         }
+        // An append without a response may only be slow, and a copy would queue behind it and delay the next one. So
+        // probe with an empty append, which arrives after it. The follower rejects that if the entries were lost.
+        List<Entry> entries = isInFlight ? List.of() : storage.entriesAfter(previous, maxEntriesPerMessage);
+        follower.sentIndex = previous + entries.size();
+        follower.hasProbed = isInFlight;
+        follower.ticksUntilRetry = RETRY_TICKS;
+        send(
+                MessageType.MsgApp,
+                peer,
+                Message.newBuilder()
+                        .setIndex(previous)
+                        .setLogTerm(storage.termAt(previous))
+                        .addAllEntries(entries)
+                        .setCommit(commitIndex));
     }
 }

@@ -24,6 +24,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -264,6 +265,70 @@ class RaftNodeTest {
     }
 
     @Test
+    void shouldSendEntriesAgainOnlyOnceWhenProbesRevealLostAppend() throws Exception {
+        leadAndReplicate();
+        propose("a");
+        Message lost = transport.next(MsgApp, 2);
+
+        tick(3 * Raft.RETRY_TICKS);
+        assertThat(takeAppends(2)).hasSize(3).containsOnly(probe(2));
+
+        for (int i = 0; i < 3; i++) {
+            deliver(from(2, MsgAppResp).setReject(true).setIndex(2).setRejectHint(1));
+        }
+        assertThat(takeAppends(2)).containsExactly(lost);
+    }
+
+    @Test
+    void shouldCommitWithoutSendingEntriesAgainWhenResponseIsLost() throws Exception {
+        leadAndReplicate();
+        CompletableFuture<Integer> proposal = propose("a");
+        transport.next(MsgApp, 2);
+
+        tick(Raft.RETRY_TICKS);
+        assertThat(takeAppends(2)).containsExactly(probe(2));
+        deliver(from(2, MsgAppResp).setIndex(2));
+
+        assertThat(proposal).isCompletedWithValue(1);
+        tick(Raft.RETRY_TICKS);
+        assertThat(takeAppends(2)).isEmpty();
+    }
+
+    @Test
+    void shouldKeepWaitingWhenResponseIsForEarlierAppend() throws Exception {
+        lead();
+        propose("a");
+        transport.call(callback -> callback.reportUnreachable(new MemberId(2)));
+        deliver(from(2, MsgHeartbeatResp));
+        assertThat(takeAppends(2)).extracting(Message::getEntriesCount).containsExactly(1, 2);
+
+        deliver(from(2, MsgAppResp).setIndex(1));
+
+        assertThat(takeAppends(2)).isEmpty();
+    }
+
+    @Test
+    void shouldAcceptProbeOnlyWhenItsEntriesHaveArrived() throws Exception {
+        start(NO_TICKS);
+        transport.deliver(append(1, 1), append(0, 0, "a"), append(1, 1));
+        awaitFlush();
+
+        assertThat(transport.sent).extracting(Message::getReject).containsExactly(true, false, false);
+        assertThat(transport.sent).extracting(Message::getIndex).containsOnly(1L);
+    }
+
+    @Test
+    void shouldAcknowledgeWholeAppendWhenItBeginsWithCommittedEntries() throws Exception {
+        start(NO_TICKS);
+        transport.deliver(append(0, 0, "a").setCommit(1));
+        transport.next(MsgAppResp, 2);
+
+        transport.deliver(append(0, 0, "a", "b"));
+
+        assertThat(transport.next(MsgAppResp, 2).getIndex()).isEqualTo(2);
+    }
+
+    @Test
     void shouldSendNoEntriesToUnreachableFollowerUntilItResponds() throws Exception {
         lead();
 
@@ -338,6 +403,13 @@ class RaftNodeTest {
         deliver(from(2, MsgVoteResp));
     }
 
+    /** Leads, and lets member 2 acknowledge the empty entry. */
+    private void leadAndReplicate() throws Exception {
+        lead();
+        deliver(from(2, MsgAppResp).setIndex(1));
+        transport.sent.clear();
+    }
+
     private void tick(int count) throws Exception {
         for (int i = 0; i < count; i++) {
             transport.call(callback -> node.tick());
@@ -367,6 +439,18 @@ class RaftNodeTest {
                 .filter(message -> message.getTo() == to)
                 .map(Message::getType)
                 .toList();
+    }
+
+    /** Returns the appends to a member, and forgets all messages. */
+    private List<Message> takeAppends(long to) {
+        List<Message> messages = new ArrayList<>();
+        transport.sent.drainTo(messages);
+        messages.removeIf(message -> message.getType() != MsgApp || message.getTo() != to);
+        return messages;
+    }
+
+    private Message probe(long previousIndex) {
+        return append(previousIndex, term).setFrom(1).setTo(2).setCommit(1).build();
     }
 
     private CompletableFuture<Integer> propose(String command) {
