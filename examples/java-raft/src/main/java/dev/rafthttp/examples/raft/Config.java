@@ -12,7 +12,7 @@ import java.util.Map;
  * @param members the peer URLs of all members, including this one. The members must be the same everywhere and forever
  * @param tick the interval between heartbeats. A follower starts an election after 10 to 19 ticks without one
  * @param snapshotEvery the number of applied entries after which the log is replaced by a snapshot
- * @param maxEntriesPerMessage limits the size of a MsgApp, together with {@link RaftNode#MAX_COMMAND_BYTES}
+ * @param maxEntriesPerMessage the most entries in a MsgApp, which is also limited to 1 MiB
  */
 public record Config(
         MemberId id, Map<MemberId, List<URI>> members, Duration tick, int snapshotEvery, int maxEntriesPerMessage) {}

@@ -37,6 +37,9 @@ final class Raft {
     /** How long the leader waits for a response to an append before it probes, and after a failed snapshot. */
     static final int RETRY_TICKS = 5;
 
+    /** Keeps a MsgApp well below the transport's size limit. The transport drops a larger message every time. */
+    static final int MAX_APPEND_BYTES = 1 << 20;
+
     private enum Role {
         FOLLOWER,
         CANDIDATE,
@@ -401,7 +404,8 @@ final class Raft {
         }
         // An append without a response may only be slow, and a copy would queue behind it and delay the next one. So
         // probe with an empty append, which arrives after it. The follower rejects that if the entries were lost.
-        List<Entry> entries = isInFlight ? List.of() : storage.entriesAfter(previous, maxEntriesPerMessage);
+        List<Entry> entries =
+                isInFlight ? List.of() : storage.entriesAfter(previous, maxEntriesPerMessage, MAX_APPEND_BYTES);
         follower.sentIndex = previous + entries.size();
         follower.hasProbed = isInFlight;
         follower.ticksUntilRetry = RETRY_TICKS;

@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * @param <R> the result of a command
  */
 public final class RaftNode<R extends @Nullable Object> implements AutoCloseable {
-    /** Keeps a MsgApp well below the transport's size limit. The transport drops a larger message every time. */
+    /** A command is never split, so it must fit into one append. */
     public static final int MAX_COMMAND_BYTES = 64 << 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);

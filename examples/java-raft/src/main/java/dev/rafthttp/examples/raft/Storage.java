@@ -127,8 +127,18 @@ final class Storage implements Closeable {
         return tail(index).get(0);
     }
 
-    List<Entry> entriesAfter(long index, int limit) {
-        return tail(index + 1).stream().limit(limit).toList();
+    /** Returns as many entries as both limits allow, but at least one if there is any. */
+    List<Entry> entriesAfter(long index, int maxEntries, int maxBytes) {
+        List<Entry> batch = new ArrayList<>();
+        long bytes = 0;
+        for (Entry entry : tail(index + 1)) {
+            bytes += sizeOf(entry.getData());
+            if (!batch.isEmpty() && (batch.size() >= maxEntries || bytes > maxBytes)) {
+                break;
+            }
+            batch.add(entry);
+        }
+        return batch;
     }
 
     /** Returns a view of the entries from an index on. */

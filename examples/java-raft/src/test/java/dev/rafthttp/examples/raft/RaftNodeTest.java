@@ -37,6 +37,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs member 1 on a {@link FakeTransport}, and plays members 2 and 3. The tests also supply the ticks, so no timeout
@@ -47,6 +49,7 @@ class RaftNodeTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Duration NO_TICKS = Duration.ofDays(1);
     private static final int SNAPSHOT_EVERY = 5;
+    private static final int MAX_ENTRIES = 32;
     private static final String LARGEST = "x".repeat(RaftNode.MAX_COMMAND_BYTES);
     private static final Map<MemberId, List<URI>> MEMBERS =
             Map.of(new MemberId(1), List.of(), new MemberId(2), List.of(), new MemberId(3), List.of());
@@ -328,6 +331,22 @@ class RaftNodeTest {
         assertThat(transport.next(MsgAppResp, 2).getIndex()).isEqualTo(2);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, RaftNode.MAX_COMMAND_BYTES})
+    void shouldLimitAppendWhenFollowerIsFarBehind(int commandBytes) throws Exception {
+        lead();
+        transport.sent.clear();
+        for (int i = 0; i < 2 * MAX_ENTRIES; i++) {
+            propose("x".repeat(commandBytes));
+        }
+
+        transport.deliver(from(2, MsgAppResp).setIndex(1));
+
+        Message append = transport.next(MsgApp, 2);
+        assertThat(append.getEntriesCount()).isBetween(2, MAX_ENTRIES);
+        assertThat(append.getSerializedSize()).isLessThanOrEqualTo(Raft.MAX_APPEND_BYTES);
+    }
+
     @Test
     void shouldSendNoEntriesToUnreachableFollowerUntilItResponds() throws Exception {
         lead();
@@ -381,7 +400,7 @@ class RaftNodeTest {
 
     private void start(Duration tick) throws IOException {
         node = new RaftNode<>(
-                new Config(new MemberId(1), MEMBERS, tick, SNAPSHOT_EVERY, 8),
+                new Config(new MemberId(1), MEMBERS, tick, SNAPSHOT_EVERY, MAX_ENTRIES),
                 directory,
                 new ReplicatedLines((digest, index) -> onApply.accept(index + ": " + digest)),
                 (callback, executor, snapshots) -> transport = new FakeTransport(callback, executor, snapshots));

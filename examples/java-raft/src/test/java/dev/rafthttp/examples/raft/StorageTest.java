@@ -59,7 +59,9 @@ class StorageTest {
         }
 
         try (Storage storage = new Storage(directory)) {
-            assertThat(storage.entriesAfter(2, 10)).extracting(Entry::getIndex).containsExactly(3L);
+            assertThat(storage.entriesAfter(2, 10, 1000))
+                    .extracting(Entry::getIndex)
+                    .containsExactly(3L);
             assertThat(storage.snapshots().list()).hasSize(1);
             assertThat(storage.snapshotFile()).exists();
         }
