@@ -273,11 +273,19 @@ final class Raft {
         switch (request.getType()) {
             case MsgApp -> onAppend(request);
             case MsgSnap -> onSnapshot(request);
-            default -> {
-                commitIndex = Math.max(commitIndex, request.getCommit());
-                send(MessageType.MsgHeartbeatResp, request.getFrom(), Message.newBuilder());
-            }
+            default -> onHeartbeat(request);
         }
+    }
+
+    private void onHeartbeat(Message heartbeat) {
+        // The leader announces only entries that this member has acknowledged. If they are gone, its votes may be too,
+        // and it could help to elect a leader that lacks committed entries.
+        if (heartbeat.getCommit() > storage.lastIndex()) {
+            throw new IllegalStateException("the leader's commit index " + heartbeat.getCommit()
+                    + " exceeds this member's last index " + storage.lastIndex() + "; the log was lost");
+        }
+        commitIndex = Math.max(commitIndex, heartbeat.getCommit());
+        send(MessageType.MsgHeartbeatResp, heartbeat.getFrom(), Message.newBuilder());
     }
 
     private void onAppend(Message append) {

@@ -137,6 +137,18 @@ class RaftNodeTest {
     }
 
     @Test
+    void shouldStopWithoutStoringOrRespondingWhenHeartbeatRevealsLostLog() throws Exception {
+        start(NO_TICKS);
+        byte[] log = Files.readAllBytes(directory.resolve("log"));
+
+        transport.deliver(from(2, MsgHeartbeat).setCommit(1));
+
+        assertThat(failureOf(node.stopped())).hasMessageContaining("the log was lost");
+        assertThat(transport.sent).isEmpty();
+        assertThat(directory.resolve("log")).hasBinaryContent(log);
+    }
+
+    @Test
     void shouldStopWhenTickFails() throws Exception {
         start(Duration.ofMillis(1));
         AssertionError bug = new AssertionError("a bug on the Raft thread");
