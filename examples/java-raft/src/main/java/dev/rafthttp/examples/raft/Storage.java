@@ -1,40 +1,31 @@
 package dev.rafthttp.examples.raft;
 
-import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
-import static java.nio.file.StandardOpenOption.READ;
-import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.FileSnapshotStore;
 import java.io.BufferedOutputStream;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
-import java.nio.file.OpenOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.zip.CRC32C;
 
 /**
  * What a member must remember: its term, its vote, its latest snapshot and the log entries after that. Changes are made
  * in memory, and become durable with {@link #sync}. Not thread-safe, and unusable after an exception.
  *
- * <p>Each sync appends one record to the file {@code log}: the term, the vote, the snapshot's position and the new
+ * <p>Each sync appends one record to the {@link LogFile}: the term, the vote, the snapshot's position and the new
  * entries. A new snapshot replaces the file instead. Snapshots are files in a {@link FileSnapshotStore}, whether the
  * member took or received them.
  */
@@ -45,14 +36,7 @@ final class Storage implements Closeable {
     /** Roughly the heap that an entry needs besides its command. Without it, tiny commands would evade every limit. */
     private static final int ENTRY_OVERHEAD_BYTES = 128;
 
-    /** A record begins with the length and the checksum of its content. */
-    private static final int HEADER_BYTES = 2 * Integer.BYTES;
-
-    private interface Content {
-        void writeTo(OutputStream out) throws IOException;
-    }
-
-    private final Path logFile;
+    private final LogFile log;
     private final FileSnapshotStore snapshots;
     private final FileChannel lock;
 
@@ -68,17 +52,17 @@ final class Storage implements Closeable {
 
     /** Locks a directory, and loads its state. */
     Storage(Path directory) throws IOException {
-        logFile = directory.toAbsolutePath().resolve("log");
+        log = new LogFile(directory.toAbsolutePath().resolve("log"));
         snapshots = new FileSnapshotStore(directory.resolve("snapshots"));
         lock = FileChannel.open(directory.resolve("lock"), CREATE, WRITE);
         try {
             if (lock.tryLock() == null) {
                 throw new IOException("cannot lock " + directory + ": another process is using it");
             }
-            if (Files.exists(logFile)) {
-                load();
+            if (log.exists()) {
+                log.read(this::replay);
             }
-            // This removes an incomplete last record, which would make later records unreadable.
+            // This creates a new member's log, removes a torn record, and syncs one that a killed process had not.
             rewrite();
         } catch (IOException | RuntimeException e) {
             lock.close();
@@ -179,7 +163,11 @@ final class Storage implements Closeable {
         entries.subList(0, Math.toIntExact(index - snapshot.getIndex())).clear();
         snapshot =
                 SnapshotMetadata.newBuilder().setIndex(index).setTerm(lastTerm).build();
-        replace(snapshotFile(), stateMachine::save);
+        DurableFiles.replace(snapshotFile(), file -> {
+            OutputStream out = new BufferedOutputStream(Channels.newOutputStream(file));
+            stateMachine.save(out);
+            out.flush();
+        });
         rewrite();
     }
 
@@ -187,7 +175,7 @@ final class Storage implements Closeable {
         if (hasNewSnapshot) {
             rewrite();
         } else if (hasNewTermOrVote || !newEntries.isEmpty()) {
-            writeAndSync(logFile, out -> writeRecord(newEntries, out), APPEND);
+            log.append(encode(newEntries));
             markSynced();
         }
     }
@@ -199,7 +187,8 @@ final class Storage implements Closeable {
     }
 
     private void rewrite() throws IOException {
-        replace(logFile, out -> writeRecord(entries, out));
+        // One record for each entry, because a single one would need the log's size in heap again, here and in replay.
+        log.replace(1 + entries.size(), i -> encode(i == 0 ? List.of() : List.of(entries.get(i - 1))));
         markSynced();
         // The log no longer refers to earlier snapshots. Keep later ones, which Raft may be about to receive.
         for (FileSnapshotStore.Stored stored : snapshots.list()) {
@@ -209,75 +198,25 @@ final class Storage implements Closeable {
         }
     }
 
-    private void writeRecord(List<Entry> recorded, OutputStream out) throws IOException {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        DataOutputStream content = new DataOutputStream(bytes);
-        content.writeLong(term);
-        content.writeLong(vote);
-        snapshot.writeDelimitedTo(content);
-        for (Entry entry : recorded) {
-            entry.writeDelimitedTo(content);
-        }
-        DataOutputStream file = new DataOutputStream(out);
-        file.writeInt(bytes.size());
-        file.writeInt(checksum(bytes.toByteArray()));
-        bytes.writeTo(file);
+    /** Encodes a record as a Message, only because that type has all the fields. */
+    private byte[] encode(List<Entry> recorded) {
+        return Message.newBuilder()
+                .setTerm(term)
+                .setVote(vote)
+                .setSnapshot(Snapshot.newBuilder().setMetadata(snapshot))
+                .addAllEntries(recorded)
+                .build()
+                .toByteArray();
     }
 
-    /**
-     * Replays the records. A crash may have left the last one truncated or filled with zeros, but then it was never
-     * synced, and no message depended on it. A wrong checksum elsewhere is an error, because a member must not forget
-     * what it has promised.
-     */
-    private void load() throws IOException {
-        ByteBuffer file = ByteBuffer.wrap(Files.readAllBytes(logFile));
-        while (file.remaining() >= HEADER_BYTES) {
-            int offset = file.position();
-            int length = file.getInt();
-            int checksum = file.getInt();
-            boolean isLengthValid = length > 0 && length <= file.remaining();
-            byte[] content = new byte[isLengthValid ? length : file.remaining()];
-            file.get(content);
-            if (isLengthValid && checksum(content) == checksum) {
-                replay(new DataInputStream(new ByteArrayInputStream(content)));
-            } else if (offset == 0 || file.hasRemaining()) {
-                throw new IOException("cannot load " + logFile + ": the record at offset " + offset + " is damaged");
-            }
-        }
-    }
-
-    private void replay(DataInputStream content) throws IOException {
-        term = content.readLong();
-        vote = content.readLong();
-        snapshot = SnapshotMetadata.parseDelimitedFrom(content);
-        while (content.available() > 0) {
-            append(Entry.parseDelimitedFrom(content));
-        }
-    }
-
-    private static int checksum(byte[] content) {
-        CRC32C checksum = new CRC32C();
-        checksum.update(content);
-        return (int) checksum.getValue();
-    }
-
-    /** Creates or replaces a file durably. After a crash, it has either its old or its new content. */
-    private void replace(Path file, Content content) throws IOException {
-        Path temporary = logFile.resolveSibling("temporary");
-        writeAndSync(temporary, content, CREATE, WRITE, TRUNCATE_EXISTING);
-        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-        try (FileChannel directory = FileChannel.open(file.getParent(), READ)) {
-            directory.force(true);
-        }
-    }
-
-    private static void writeAndSync(Path file, Content content, OpenOption... options) throws IOException {
-        try (FileChannel channel = FileChannel.open(file, options)) {
-            OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel));
-            content.writeTo(out);
-            out.flush();
-            channel.force(true);
-        }
+    private void replay(ByteBuffer content) throws IOException {
+        Message record = Message.parseFrom(content);
+        term = record.getTerm();
+        vote = record.getVote();
+        snapshot = record.getSnapshot().getMetadata();
+        record.getEntriesList().forEach(this::append);
+        // Otherwise the entries that later records overwrite would stay in the heap.
+        markSynced();
     }
 
     /** Unlocks the directory. Changes that were not synced are lost. */

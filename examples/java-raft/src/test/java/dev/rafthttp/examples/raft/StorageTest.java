@@ -3,6 +3,7 @@ package dev.rafthttp.examples.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import dev.rafthttp.raftpb.Entry;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,7 +18,8 @@ class StorageTest {
 
     @Test
     void shouldLoseOnlyLastSyncWhenCrashInterruptsItAtAnyByte() throws IOException {
-        int synced = syncEntries(1, 1, 2, 3).length;
+        syncEntries(1, 1, 2, 3);
+        int synced = syncEntries(1).length;
         byte[] log = syncEntries(2, 2);
 
         for (int length = synced; length <= log.length; length++) {
@@ -30,23 +32,57 @@ class StorageTest {
     }
 
     @Test
-    void shouldLoadWhenPowerLossLeavesZerosAtTheEnd() throws IOException {
+    void shouldAppendAgainWhenPowerLossHasLeftZerosAtTheEnd() throws IOException {
         byte[] log = syncEntries(1, 1, 2, 3);
         Files.write(directory.resolve("log"), Arrays.copyOf(log, log.length + 100));
 
+        syncEntries(1, 4);
+
         try (Storage storage = new Storage(directory)) {
-            assertThat(storage.lastIndex()).isEqualTo(3);
+            assertThat(storage.lastIndex()).isEqualTo(4);
         }
     }
 
     @Test
-    void shouldFailToLoadWhenEarlierRecordIsDamaged() throws IOException {
-        int synced = syncEntries(1, 1, 2, 3).length;
-        byte[] log = syncEntries(1, 4);
-        log[synced / 2] ^= 1;
+    void shouldFailToLoadAndKeepFileWhenLengthOfEarlierRecordIsDamaged() throws IOException {
+        int offset = syncEntries(1).length;
+        try (Storage storage = new Storage(directory)) {
+            for (int term = 1; term <= 2; term++) {
+                storage.setTermAndVote(term, 1);
+                storage.sync();
+            }
+        }
+        byte[] log = Files.readAllBytes(directory.resolve("log"));
+        log[offset + 1] ^= 1;
         Files.write(directory.resolve("log"), log);
 
-        assertThatThrownBy(() -> new Storage(directory).close()).hasMessageContaining("is damaged");
+        assertThatThrownBy(() -> new Storage(directory).close()).hasMessageContaining("offset " + offset);
+        assertThat(directory.resolve("log")).hasBinaryContent(log);
+    }
+
+    @Test
+    void shouldStartEmptyWhenCrashInterruptedCreationOfLog() throws IOException {
+        byte[] log = syncEntries(1);
+        Files.delete(directory.resolve("log"));
+        Files.write(directory.resolve("temporary"), Arrays.copyOf(log, log.length / 2));
+
+        assertThat(syncEntries(1)).isEqualTo(log);
+    }
+
+    /** A record is loaded whole, so a large one would need heap that the running node did not. */
+    @Test
+    void shouldWriteSmallRecordsWhenItRewritesLargeLog() throws IOException {
+        ByteString command = ByteString.copyFrom(new byte[10_000]);
+        try (Storage storage = new Storage(directory)) {
+            for (int index = 1; index <= 10; index++) {
+                storage.append(
+                        Entry.newBuilder().setIndex(index).setData(command).build());
+            }
+            storage.compact(1, new ReplicatedLines((digest, index) -> {}));
+        }
+
+        new LogFile(directory.resolve("log"))
+                .read(content -> assertThat(content.remaining()).isLessThan(2 * command.size()));
     }
 
     @Test

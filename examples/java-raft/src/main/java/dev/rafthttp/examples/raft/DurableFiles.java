@@ -1,0 +1,45 @@
+package dev.rafthttp.examples.raft;
+
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.OpenOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+
+/** Writes files so that they survive a power loss. */
+final class DurableFiles {
+    interface Content {
+        void writeTo(FileChannel file) throws IOException;
+    }
+
+    private DurableFiles() {}
+
+    /** Appends to a file. A crash can leave any part of the content unwritten. */
+    static void append(Path file, Content content) throws IOException {
+        writeAndSync(file, content, APPEND);
+    }
+
+    /** Creates or replaces a file. After a crash, it has either its old or its new content. */
+    static void replace(Path file, Content content) throws IOException {
+        Path temporary = file.resolveSibling("temporary");
+        writeAndSync(temporary, content, CREATE, WRITE, TRUNCATE_EXISTING);
+        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+        try (FileChannel directory = FileChannel.open(file.toAbsolutePath().getParent(), READ)) {
+            directory.force(true);
+        }
+    }
+
+    private static void writeAndSync(Path file, Content content, OpenOption... options) throws IOException {
+        try (FileChannel channel = FileChannel.open(file, options)) {
+            content.writeTo(channel);
+            channel.force(true);
+        }
+    }
+}
