@@ -9,8 +9,10 @@ spec:
   replicas: 3
   # Start pods in parallel, because none becomes ready without a quorum. Updates still roll one pod at a time.
   podManagementPolicy: Parallel
-  # Let each member catch up with the log before a rolling update restarts the next one.
-  minReadySeconds: 10
+  # A recreated pod has a new address, and cluster DNS may return the old one for 30 s. Wait longer than that before a
+  # rolling update restarts the next pod, because two members that have both moved cannot find each other. The wait
+  # also lets the member catch up with the log.
+  minReadySeconds: 35
   selector:
     matchLabels:
       app.kubernetes.io/name: rafthttp
