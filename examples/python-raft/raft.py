@@ -33,7 +33,7 @@ class Progress:
 
     next: int  # The next entry to send.
     match: int = 0  # The last entry known to be replicated.
-    probing: bool = True  # Whether to send only empty appends, one at a time, until one is accepted.
+    probing: bool = False  # Whether to send only empty appends until one is accepted, after a rejection or a loss.
     paused: bool = False
     due: bool = False  # Whether to send an append even if it is empty.
     snapshot: int = 0  # The index of the in-flight snapshot, or 0.
@@ -134,7 +134,8 @@ class Raft:
     def report_unreachable(self, peer: int):
         progress = self._followers.get(peer)
         if progress and not progress.probing:
-            progress.probe(progress.match + 1)
+            # Not match + 1, because match is 0 until the follower's first response, which would cost a snapshot.
+            progress.probe(min(progress.in_flight, default=progress.next))
 
     def report_snapshot(self, peer: int, succeeded: bool):
         progress = self._followers.get(peer)

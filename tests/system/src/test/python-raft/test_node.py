@@ -42,7 +42,6 @@ class NodeTest(unittest.IsolatedAsyncioTestCase):
 
     def send_entry_3(self):
         self.elect()
-        self.receive("MsgAppResp", index=1)
         self.receive("MsgAppResp", index=2)
         self.assertEqual(self.appends_after("MsgProp", entries=[Entry(b"value")]), [(2, [3])])
 
@@ -71,14 +70,20 @@ class NodeTest(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(self.appends_after("MsgAppResp", index=3), [(3, [])])
         self.assertEqual(self.node.storage.commit, 3)
 
-    async def test_should_send_entry_once_when_follower_responds_slowly_to_probe(self):
+    async def test_should_send_entry_once_when_follower_responds_slowly_after_election(self):
         self.receive("MsgTimeoutNow")
-        appends = self.appends_after("MsgVoteResp")
+        self.assertEqual(self.appends_after("MsgVoteResp"), [(1, [2])])
 
-        for response, index in [("MsgHeartbeatResp", 0)] * 3 + [("MsgAppResp", 1)] * 4:
-            appends += self.appends_after(response, index=index)
+        for _ in range(3):
+            self.assertEqual(self.appends_after("MsgHeartbeatResp"), [(2, [])])
 
-        self.assertEqual([index for _, indexes in appends for index in indexes], [2])
+    async def test_should_probe_without_entries_when_first_append_is_lost(self):
+        self.elect()
+
+        self.node.on_loss(mock.Mock(member=2))
+
+        for _ in range(3):
+            self.assertEqual(self.appends_after("MsgHeartbeatResp"), [(1, [])])
 
     async def test_should_resume_replication_only_after_result_of_snapshot(self):
         self.elect()
