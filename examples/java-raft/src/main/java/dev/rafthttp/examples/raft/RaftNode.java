@@ -13,8 +13,6 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -80,13 +78,14 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
     // Confined to the Raft thread.
     private final Map<EntryId, CompletableFuture<R>> appended = new HashMap<>();
     private long appliedIndex;
+    private boolean isSnapshotDamaged;
     private boolean isFlushScheduled;
 
     /**
      * Loads the member's state. The node is idle until {@link #start}.
      *
      * @param directory holds the log and the snapshots. It is created if necessary
-     * @throws IOException if the directory cannot be used, or another process is using it
+     * @throws IOException if the directory cannot be used, another process is using it, or its files are damaged
      */
     public RaftNode(Config config, Path directory, StateMachine<R> stateMachine, TransportFactory transports)
             throws IOException {
@@ -232,8 +231,9 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
         if (!raft.isLeader()) {
             failAppended("is no longer the leader");
         }
-        if (appliedIndex - storage.snapshot().getIndex() >= config.snapshotEvery()) {
+        if (isSnapshotDamaged || appliedIndex - storage.snapshot().getIndex() >= config.snapshotEvery()) {
             storage.compact(appliedIndex, stateMachine);
+            isSnapshotDamaged = false;
         }
     }
 
@@ -241,8 +241,7 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
         List<Message> batch = new ArrayList<>();
         for (Message message : messages) {
             if (message.getType() == MessageType.MsgSnap) {
-                // This opens the file, which a compaction may then delete. The result arrives in reportSnapshot.
-                transport.sendSnapshot(Envelope.of(message), SnapshotSource.of(storage.snapshotFile()));
+                sendSnapshot(message);
             } else {
                 batch.add(message);
             }
@@ -250,13 +249,25 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
         transport.send(batch);
     }
 
+    private void sendSnapshot(Message message) {
+        try {
+            SnapshotFiles.verify(storage.snapshotFile());
+        } catch (IOException e) {
+            // The follower would reject this file every time, and this member could not restart from it either.
+            LOG.warn("member {} cannot send its snapshot; taking a new one", config.id(), e);
+            isSnapshotDamaged = true;
+            raft.reportSnapshot(message, false);
+            return;
+        }
+        // This opens the file, which a compaction may then delete. The result arrives in reportSnapshot.
+        transport.sendSnapshot(Envelope.of(message), SnapshotSource.of(storage.snapshotFile()));
+    }
+
     private void applyCommitted() throws IOException {
         // The snapshot is ahead after a restart, or when the leader has sent one.
         if (appliedIndex < storage.snapshot().getIndex()) {
             appliedIndex = storage.snapshot().getIndex();
-            try (InputStream snapshot = Files.newInputStream(storage.snapshotFile())) {
-                stateMachine.restore(appliedIndex, snapshot);
-            }
+            storage.snapshots().restore(storage.snapshot(), stateMachine);
         }
         while (appliedIndex < raft.commitIndex()) {
             Entry entry = storage.entry(++appliedIndex);

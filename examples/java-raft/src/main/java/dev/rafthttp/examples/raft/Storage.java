@@ -4,18 +4,13 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.Envelope;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
-import dev.rafthttp.spi.FileSnapshotStore;
-import java.io.BufferedOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,8 +21,7 @@ import java.util.List;
  * in memory, and become durable with {@link #sync}. Not thread-safe, and unusable after an exception.
  *
  * <p>Each sync appends one record to the {@link LogFile}: the term, the vote, the snapshot's position and the new
- * entries. A new snapshot replaces the file instead. Snapshots are files in a {@link FileSnapshotStore}, whether the
- * member took or received them.
+ * entries. A new snapshot replaces the file instead. The snapshots themselves are {@link SnapshotFiles}.
  */
 final class Storage implements Closeable {
     /** No member has the ID 0. */
@@ -37,7 +31,7 @@ final class Storage implements Closeable {
     private static final int ENTRY_OVERHEAD_BYTES = 128;
 
     private final LogFile log;
-    private final FileSnapshotStore snapshots;
+    private final SnapshotFiles snapshots;
     private final FileChannel lock;
 
     private long term;
@@ -50,10 +44,10 @@ final class Storage implements Closeable {
     private boolean hasNewTermOrVote;
     private boolean hasNewSnapshot;
 
-    /** Locks a directory, and loads its state. */
+    /** Locks a directory, and loads its state. If that is damaged, it throws and leaves the files unchanged. */
     Storage(Path directory) throws IOException {
         log = new LogFile(directory.toAbsolutePath().resolve("log"));
-        snapshots = new FileSnapshotStore(directory.resolve("snapshots"));
+        snapshots = new SnapshotFiles(directory.resolve("snapshots"));
         lock = FileChannel.open(directory.resolve("lock"), CREATE, WRITE);
         try {
             if (lock.tryLock() == null) {
@@ -61,6 +55,9 @@ final class Storage implements Closeable {
             }
             if (log.exists()) {
                 log.read(this::replay);
+            }
+            if (snapshot.getIndex() > 0) {
+                SnapshotFiles.verify(snapshotFile());
             }
             // This creates a new member's log, removes a torn record, and syncs one that a killed process had not.
             rewrite();
@@ -137,7 +134,7 @@ final class Storage implements Closeable {
         newEntries.add(entry);
     }
 
-    FileSnapshotStore snapshots() {
+    SnapshotFiles snapshots() {
         return snapshots;
     }
 
@@ -147,7 +144,7 @@ final class Storage implements Closeable {
     }
 
     Path snapshotFile() {
-        return snapshots.path(new FileSnapshotStore.Key(Envelope.NO_GROUP, snapshot.getTerm(), snapshot.getIndex()));
+        return snapshots.path(snapshot);
     }
 
     /** Replaces the log with a received snapshot. Its file is already durable, and is kept from now on. */
@@ -163,11 +160,7 @@ final class Storage implements Closeable {
         entries.subList(0, Math.toIntExact(index - snapshot.getIndex())).clear();
         snapshot =
                 SnapshotMetadata.newBuilder().setIndex(index).setTerm(lastTerm).build();
-        DurableFiles.replace(snapshotFile(), file -> {
-            OutputStream out = new BufferedOutputStream(Channels.newOutputStream(file));
-            stateMachine.save(out);
-            out.flush();
-        });
+        snapshots.save(snapshot, stateMachine);
         rewrite();
     }
 
@@ -190,12 +183,8 @@ final class Storage implements Closeable {
         // One record for each entry, because a single one would need the log's size in heap again, here and in replay.
         log.replace(1 + entries.size(), i -> encode(i == 0 ? List.of() : List.of(entries.get(i - 1))));
         markSynced();
-        // The log no longer refers to earlier snapshots. Keep later ones, which Raft may be about to receive.
-        for (FileSnapshotStore.Stored stored : snapshots.list()) {
-            if (stored.key().index() < snapshot.getIndex()) {
-                snapshots.delete(stored.key());
-            }
-        }
+        // Only now does the log no longer refer to an earlier snapshot.
+        snapshots.deleteBefore(snapshot.getIndex());
     }
 
     /** Encodes a record as a Message, only because that type has all the fields. */

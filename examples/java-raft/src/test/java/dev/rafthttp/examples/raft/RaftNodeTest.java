@@ -18,7 +18,7 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import java.io.ByteArrayOutputStream;
+import dev.rafthttp.raftpb.SnapshotMetadata;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -58,6 +58,9 @@ class RaftNodeTest {
 
     @TempDir
     private Path directory;
+
+    @TempDir
+    private Path leaderDirectory;
 
     private RaftNode<Integer> node;
     private FakeTransport transport;
@@ -121,6 +124,39 @@ class RaftNodeTest {
         restart();
 
         assertThat(replica.take()).isEqualTo(installed).startsWith("9: 2 lines");
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {9, 20})
+    void shouldKeepItsStateWhenReceivedSnapshotIsDamaged(long index) throws Exception {
+        start(NO_TICKS);
+        transport.deliverSnapshot(snapshot(9), state("a", "b"));
+        String installed = replica.take();
+        byte[] damaged = state("a", "b");
+        damaged[damaged.length - 1] ^= 1;
+
+        assertThatThrownBy(() -> transport.deliverSnapshot(snapshot(index), damaged))
+                .hasMessageContaining("is damaged");
+
+        restart();
+        assertThat(replica.take()).isEqualTo(installed);
+    }
+
+    @Test
+    void shouldReplaceSnapshotBeforeItIsSentWhenItIsDamaged() throws Exception {
+        lead();
+        commitUntilCompaction();
+        Path file = directory.resolve("snapshots").toFile().listFiles()[0].toPath();
+        byte[] intact = Files.readAllBytes(file);
+        Files.write(file, LogFileTest.flip(intact, 100));
+        transport.onSend = message -> {
+            if (message.getType() == MsgSnap) {
+                assertThat(file).hasBinaryContent(intact);
+            }
+        };
+
+        assertThat(typesSentWhileRetriesAreDue(3)).containsOnlyOnce(MsgSnap);
+        assertThat(node.stopped()).isNotDone();
     }
 
     @Test
@@ -373,10 +409,7 @@ class RaftNodeTest {
     @Test
     void shouldRepeatSnapshotOnlyAfterItsFailureIsReported() throws Exception {
         lead();
-        for (int i = 0; i < SNAPSHOT_EVERY; i++) {
-            propose("a");
-        }
-        deliver(from(2, MsgAppResp).setIndex(1 + SNAPSHOT_EVERY));
+        commitUntilCompaction();
         tick(Raft.RETRY_TICKS);
         Envelope snapshot = Envelope.of(transport.next(MsgSnap, 3));
         assertThat(typesSentWhileRetriesAreDue(3)).containsOnly(MsgHeartbeat);
@@ -439,6 +472,14 @@ class RaftNodeTest {
         lead();
         deliver(from(2, MsgAppResp).setIndex(1));
         transport.sent.clear();
+    }
+
+    /** Commits entries with member 2 alone, until the new leader has taken a snapshot. */
+    private void commitUntilCompaction() throws Exception {
+        for (int i = 0; i < SNAPSHOT_EVERY; i++) {
+            propose("a");
+        }
+        deliver(from(2, MsgAppResp).setIndex(1 + SNAPSHOT_EVERY));
     }
 
     private void tick(int count) throws Exception {
@@ -526,11 +567,12 @@ class RaftNodeTest {
         return snapshot;
     }
 
-    private static byte[] state(String... lines) throws IOException {
+    /** Returns the snapshot file of a leader that has these lines. */
+    private byte[] state(String... lines) throws IOException {
         ReplicatedLines state = new ReplicatedLines((digest, index) -> {});
         List.of(lines).forEach(line -> state.apply(0, ByteString.copyFromUtf8(line)));
-        ByteArrayOutputStream saved = new ByteArrayOutputStream();
-        state.save(saved);
-        return saved.toByteArray();
+        SnapshotFiles snapshots = new SnapshotFiles(leaderDirectory);
+        snapshots.save(SnapshotMetadata.getDefaultInstance(), state);
+        return Files.readAllBytes(snapshots.path(SnapshotMetadata.getDefaultInstance()));
     }
 }

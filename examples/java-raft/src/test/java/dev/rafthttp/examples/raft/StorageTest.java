@@ -98,9 +98,22 @@ class StorageTest {
             assertThat(storage.entriesAfter(2, 10, 1000))
                     .extracting(Entry::getIndex)
                     .containsExactly(3L);
-            assertThat(storage.snapshots().list()).hasSize(1);
-            assertThat(storage.snapshotFile()).exists();
+            assertThat(storage.snapshots().directory().toFile().listFiles())
+                    .containsExactly(storage.snapshotFile().toFile());
         }
+    }
+
+    @Test
+    void shouldFailToLoadWhenSnapshotIsDamaged() throws IOException {
+        syncEntries(1, 1);
+        Path snapshot;
+        try (Storage storage = new Storage(directory)) {
+            storage.compact(1, new ReplicatedLines((digest, index) -> {}));
+            snapshot = storage.snapshotFile();
+        }
+        Files.write(snapshot, LogFileTest.flip(Files.readAllBytes(snapshot), 100));
+
+        assertThatThrownBy(() -> new Storage(directory).close()).hasMessageContaining(snapshot + " is damaged");
     }
 
     /** Opens the storage, syncs entries, and returns the log file. */
