@@ -13,8 +13,12 @@ import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
-/** Writes files so that they survive a power loss. */
+/** Writes files so that they survive a power loss. It keeps none open, because Windows could not replace it. */
 final class DurableFiles {
+    /** Java cannot open a directory on Windows. */
+    private static final boolean CAN_SYNC_DIRECTORY =
+            !System.getProperty("os.name").startsWith("Windows");
+
     interface Content {
         void writeTo(FileChannel file) throws IOException;
     }
@@ -31,8 +35,10 @@ final class DurableFiles {
         Path temporary = file.resolveSibling("temporary");
         writeAndSync(temporary, content, CREATE, WRITE, TRUNCATE_EXISTING);
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-        try (FileChannel directory = FileChannel.open(file.toAbsolutePath().getParent(), READ)) {
-            directory.force(true);
+        if (CAN_SYNC_DIRECTORY) {
+            try (FileChannel directory = FileChannel.open(file.toAbsolutePath().getParent(), READ)) {
+                directory.force(true);
+            }
         }
     }
 

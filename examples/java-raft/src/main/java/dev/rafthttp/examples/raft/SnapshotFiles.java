@@ -19,6 +19,8 @@ import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
 import java.util.zip.Checksum;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The snapshots that a member has taken or received. The transport calls {@link #receive} on its own threads, and the
@@ -28,6 +30,7 @@ import java.util.zip.Checksum;
  * transfer, so it would faithfully deliver a file that was damaged on the leader's disk.
  */
 final class SnapshotFiles implements SnapshotReceiver {
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotFiles.class);
     private static final int HEADER_BYTES = Long.BYTES + Integer.BYTES;
 
     private final FileSnapshotStore store;
@@ -94,11 +97,16 @@ final class SnapshotFiles implements SnapshotReceiver {
     }
 
     /** Deletes the earlier snapshots. Keeps later ones, which Raft may be about to receive. */
-    void deleteBefore(long index) throws IOException {
-        for (FileSnapshotStore.Stored stored : store.list()) {
-            if (stored.key().index() < index) {
-                store.delete(stored.key());
+    void deleteBefore(long index) {
+        try {
+            for (FileSnapshotStore.Stored stored : store.list()) {
+                if (stored.key().index() < index) {
+                    Files.deleteIfExists(store.path(stored.key()));
+                }
             }
+        } catch (IOException e) {
+            // Windows may not delete a snapshot that is still being sent. An old file costs only space.
+            LOG.warn("cannot delete an old snapshot; retrying after the next one: {}", e.toString());
         }
     }
 }

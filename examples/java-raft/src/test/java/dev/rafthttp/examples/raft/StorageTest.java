@@ -104,6 +104,25 @@ class StorageTest {
     }
 
     @Test
+    void shouldDeleteOldSnapshotLaterWhenItCannotBeDeleted() throws IOException {
+        syncEntries(1, 1, 2, 3);
+        try (Storage storage = new Storage(directory)) {
+            StateMachine<?> state = new ReplicatedLines((digest, index) -> {});
+            storage.compact(1, state);
+            // No system deletes a directory that has a file.
+            Path old = storage.snapshotFile();
+            Files.delete(old);
+            Path obstacle = Files.createFile(Files.createDirectory(old).resolve("obstacle"));
+
+            storage.compact(2, state);
+            Files.delete(obstacle);
+            storage.compact(3, state);
+
+            assertThat(old).doesNotExist();
+        }
+    }
+
+    @Test
     void shouldFailToLoadWhenSnapshotIsDamaged() throws IOException {
         syncEntries(1, 1);
         Path snapshot;
