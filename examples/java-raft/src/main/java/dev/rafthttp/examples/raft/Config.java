@@ -11,8 +11,22 @@ import java.util.Map;
  *
  * @param members the peer URLs of all members, including this one. The members must be the same everywhere and forever
  * @param tick the interval between heartbeats. A follower starts an election after 10 to 19 ticks without one
- * @param snapshotEvery the number of applied entries after which the log is replaced by a snapshot
+ * @param snapshotEvery the number of applied entries after which the member takes a snapshot and compacts its log. It
+ *     keeps up to half as many, so that a follower that is slightly behind does not need the snapshot
+ * @param snapshotEveryBytes the same limit in bytes, because the log is also in the heap
  * @param maxEntriesPerMessage the most entries in a MsgApp, which is also limited to 1 MiB
  */
 public record Config(
-        MemberId id, Map<MemberId, List<URI>> members, Duration tick, int snapshotEvery, int maxEntriesPerMessage) {}
+        MemberId id,
+        Map<MemberId, List<URI>> members,
+        Duration tick,
+        int snapshotEvery,
+        long snapshotEveryBytes,
+        int maxEntriesPerMessage) {
+
+    /** Sets {@code snapshotEveryBytes} to an eighth of the heap. */
+    public Config(
+            MemberId id, Map<MemberId, List<URI>> members, Duration tick, int snapshotEvery, int maxEntriesPerMessage) {
+        this(id, members, tick, snapshotEvery, Runtime.getRuntime().maxMemory() / 8, maxEntriesPerMessage);
+    }
+}

@@ -401,7 +401,7 @@ final class Raft {
         }
         boolean isInFlight = follower.sentIndex > 0;
         long previous = isInFlight ? follower.sentIndex : follower.nextIndex - 1;
-        if (previous < storage.snapshot().getIndex()) {
+        if (previous < storage.compactedIndex()) {
             follower.endAppend();
             follower.isSendingSnapshot = true;
             send(

@@ -78,6 +78,7 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
     // Confined to the Raft thread.
     private final Map<EntryId, CompletableFuture<R>> appended = new HashMap<>();
     private long appliedIndex;
+    private long bytesSinceSnapshot;
     private boolean isSnapshotDamaged;
     private boolean isFlushScheduled;
 
@@ -231,10 +232,17 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
         if (!raft.isLeader()) {
             failAppended("is no longer the leader");
         }
-        if (isSnapshotDamaged || appliedIndex - storage.snapshot().getIndex() >= config.snapshotEvery()) {
-            storage.compact(appliedIndex, stateMachine);
+        if (isSnapshotDue()) {
+            storage.compact(appliedIndex, stateMachine, config.snapshotEvery() / 2, config.snapshotEveryBytes() / 2);
+            bytesSinceSnapshot = 0;
             isSnapshotDamaged = false;
         }
+    }
+
+    private boolean isSnapshotDue() {
+        return appliedIndex - storage.snapshot().getIndex() >= config.snapshotEvery()
+                || bytesSinceSnapshot >= config.snapshotEveryBytes()
+                || isSnapshotDamaged;
     }
 
     private void send(List<Message> messages) {
@@ -267,10 +275,12 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
         // The snapshot is ahead after a restart, or when the leader has sent one.
         if (appliedIndex < storage.snapshot().getIndex()) {
             appliedIndex = storage.snapshot().getIndex();
+            bytesSinceSnapshot = 0;
             storage.snapshots().restore(storage.snapshot(), stateMachine);
         }
         while (appliedIndex < raft.commitIndex()) {
             Entry entry = storage.entry(++appliedIndex);
+            bytesSinceSnapshot += Storage.sizeOf(entry.getData());
             // Each leader begins its term with an empty entry.
             if (!entry.getData().isEmpty()) {
                 R result = stateMachine.apply(appliedIndex, entry.getData());

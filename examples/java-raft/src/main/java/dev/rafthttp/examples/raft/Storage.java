@@ -17,11 +17,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a member must remember: its term, its vote, its latest snapshot and the log entries after that. Changes are made
- * in memory, and become durable with {@link #sync}. Not thread-safe, and unusable after an exception.
+ * What a member must remember: its term, its vote, its latest snapshot and its log. Changes are made in memory, and
+ * become durable with {@link #sync}. Not thread-safe, and unusable after an exception.
  *
- * <p>Each sync appends one record to the {@link LogFile}: the term, the vote, the snapshot's position and the new
- * entries. A new snapshot replaces the file instead. The snapshots themselves are {@link SnapshotFiles}.
+ * <p>Each sync appends one record to the {@link LogFile}, with the term, the vote and the new entries. A new snapshot
+ * replaces that file instead. The snapshots themselves are {@link SnapshotFiles}.
  */
 final class Storage implements Closeable {
     /** No member has the ID 0. */
@@ -38,6 +38,10 @@ final class Storage implements Closeable {
     private long vote = NO_VOTE;
     private SnapshotMetadata snapshot = SnapshotMetadata.getDefaultInstance();
     private final List<Entry> entries = new ArrayList<>();
+
+    // The position of the entry before the first one. It is never after the snapshot's.
+    private long compactedIndex;
+    private long compactedTerm;
 
     // What has changed since the last sync.
     private final List<Entry> newEntries = new ArrayList<>();
@@ -86,20 +90,25 @@ final class Storage implements Closeable {
         hasNewTermOrVote = true;
     }
 
+    /** Returns the index of the last entry that was removed from the start of the log, or 0. */
+    long compactedIndex() {
+        return compactedIndex;
+    }
+
     long lastIndex() {
-        return snapshot.getIndex() + entries.size();
+        return compactedIndex + entries.size();
     }
 
     long lastTerm() {
         return termAt(lastIndex());
     }
 
-    /** @param index from the snapshot's index to the last index */
+    /** @param index from the compacted index to the last index */
     long termAt(long index) {
-        return index == snapshot.getIndex() ? snapshot.getTerm() : entry(index).getTerm();
+        return index == compactedIndex ? compactedTerm : entry(index).getTerm();
     }
 
-    /** @param index at least the snapshot's index */
+    /** @param index at least the compacted index */
     boolean contains(long index, long entryTerm) {
         return index <= lastIndex() && termAt(index) == entryTerm;
     }
@@ -124,7 +133,7 @@ final class Storage implements Closeable {
 
     /** Returns a view of the entries from an index on. */
     private List<Entry> tail(long index) {
-        return entries.subList(Math.toIntExact(index - snapshot.getIndex() - 1), entries.size());
+        return entries.subList(Math.toIntExact(index - compactedIndex - 1), entries.size());
     }
 
     /** Appends an entry, after removing those with the same or a higher index. */
@@ -151,16 +160,34 @@ final class Storage implements Closeable {
     void install(SnapshotMetadata received) {
         entries.clear();
         snapshot = received;
+        compactedIndex = received.getIndex();
+        compactedTerm = received.getTerm();
         hasNewSnapshot = true;
     }
 
-    /** Durably replaces the entries up to an index with a snapshot of the state machine, which has applied just those. */
-    void compact(long index, StateMachine<?> stateMachine) throws IOException {
-        long lastTerm = termAt(index);
-        entries.subList(0, Math.toIntExact(index - snapshot.getIndex())).clear();
-        snapshot =
-                SnapshotMetadata.newBuilder().setIndex(index).setTerm(lastTerm).build();
+    /**
+     * Durably takes a snapshot of the state machine, which has applied the entries up to an index. Removes those
+     * entries, except for as many of the latest as both limits allow.
+     */
+    void compact(long index, StateMachine<?> stateMachine, int keptEntries, long keptBytes) throws IOException {
+        snapshot = SnapshotMetadata.newBuilder()
+                .setIndex(index)
+                .setTerm(termAt(index))
+                .build();
         snapshots.save(snapshot, stateMachine);
+
+        long lastRemoved = index;
+        long bytes = 0;
+        while (lastRemoved > Math.max(compactedIndex, index - keptEntries)) {
+            bytes += sizeOf(entry(lastRemoved).getData());
+            if (bytes > keptBytes) {
+                break;
+            }
+            lastRemoved--;
+        }
+        compactedTerm = termAt(lastRemoved);
+        entries.subList(0, Math.toIntExact(lastRemoved - compactedIndex)).clear();
+        compactedIndex = lastRemoved;
         rewrite();
     }
 
@@ -193,6 +220,8 @@ final class Storage implements Closeable {
                 .setTerm(term)
                 .setVote(vote)
                 .setSnapshot(Snapshot.newBuilder().setMetadata(snapshot))
+                .setIndex(compactedIndex)
+                .setLogTerm(compactedTerm)
                 .addAllEntries(recorded)
                 .build()
                 .toByteArray();
@@ -203,6 +232,8 @@ final class Storage implements Closeable {
         term = record.getTerm();
         vote = record.getVote();
         snapshot = record.getSnapshot().getMetadata();
+        compactedIndex = record.getIndex();
+        compactedTerm = record.getLogTerm();
         record.getEntriesList().forEach(this::append);
         // Otherwise the entries that later records overwrite would stay in the heap.
         markSynced();

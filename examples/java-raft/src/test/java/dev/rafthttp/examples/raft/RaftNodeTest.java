@@ -49,6 +49,7 @@ class RaftNodeTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Duration NO_TICKS = Duration.ofDays(1);
     private static final int SNAPSHOT_EVERY = 5;
+    private static final int SNAPSHOT_EVERY_BYTES = 2 * RaftNode.MAX_COMMAND_BYTES;
     private static final int MAX_ENTRIES = 32;
     private static final String LARGEST = "x".repeat(RaftNode.MAX_COMMAND_BYTES);
     private static final Map<MemberId, List<URI>> MEMBERS =
@@ -407,6 +408,26 @@ class RaftNodeTest {
     }
 
     @Test
+    void shouldSendEntriesWhenFollowerIsSlightlyBehindSnapshot() throws Exception {
+        lead();
+        commitUntilCompaction();
+        transport.sent.clear();
+
+        deliver(from(3, MsgAppResp).setIndex(SNAPSHOT_EVERY));
+
+        assertThat(transport.sent).extracting(Message::getType).containsExactly(MsgApp);
+    }
+
+    @Test
+    void shouldCompactWhenFewCommandsAreLarge() throws Exception {
+        start(NO_TICKS);
+
+        deliver(append(0, 0, LARGEST, LARGEST).setCommit(2));
+
+        assertThat(Files.size(directory.resolve("log"))).isLessThan(SNAPSHOT_EVERY_BYTES);
+    }
+
+    @Test
     void shouldRepeatSnapshotOnlyAfterItsFailureIsReported() throws Exception {
         lead();
         commitUntilCompaction();
@@ -445,7 +466,7 @@ class RaftNodeTest {
 
     private void start(Duration tick) throws IOException {
         node = new RaftNode<>(
-                new Config(new MemberId(1), MEMBERS, tick, SNAPSHOT_EVERY, MAX_ENTRIES),
+                new Config(new MemberId(1), MEMBERS, tick, SNAPSHOT_EVERY, SNAPSHOT_EVERY_BYTES, MAX_ENTRIES),
                 directory,
                 new ReplicatedLines((digest, index) -> onApply.accept(index + ": " + digest)),
                 (callback, executor, snapshots) -> transport = new FakeTransport(callback, executor, snapshots));

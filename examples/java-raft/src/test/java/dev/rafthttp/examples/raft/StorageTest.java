@@ -11,6 +11,8 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class StorageTest {
     @TempDir
@@ -78,7 +80,7 @@ class StorageTest {
                 storage.append(
                         Entry.newBuilder().setIndex(index).setData(command).build());
             }
-            storage.compact(1, new ReplicatedLines((digest, index) -> {}));
+            storage.compact(1, new ReplicatedLines((digest, index) -> {}), 0, 0);
         }
 
         new LogFile(directory.resolve("log"))
@@ -90,8 +92,8 @@ class StorageTest {
         syncEntries(1, 1, 2, 3);
         try (Storage storage = new Storage(directory)) {
             StateMachine<?> state = new ReplicatedLines((digest, index) -> {});
-            storage.compact(1, state);
-            storage.compact(2, state);
+            storage.compact(1, state, 0, 0);
+            storage.compact(2, state, 0, 0);
         }
 
         try (Storage storage = new Storage(directory)) {
@@ -103,20 +105,40 @@ class StorageTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"2, 9, 2", "9, 1, 3", "9, 9, 0"})
+    void shouldKeepTailWithinBothLimitsWhenItCompacts(int entries, int sizeInEntries, long compacted)
+            throws IOException {
+        syncEntries(1, 1, 2, 3);
+        syncEntries(2, 4, 5);
+        try (Storage storage = new Storage(directory)) {
+            long bytes = (long) sizeInEntries * Storage.sizeOf(ByteString.EMPTY);
+            storage.compact(4, new ReplicatedLines((digest, index) -> {}), entries, bytes);
+        }
+
+        try (Storage storage = new Storage(directory)) {
+            assertThat(storage.snapshot().getIndex()).isEqualTo(4);
+            assertThat(storage.snapshot().getTerm()).isEqualTo(2);
+            assertThat(storage.compactedIndex()).isEqualTo(compacted);
+            assertThat(storage.termAt(compacted)).isEqualTo(compacted == 0 ? 0 : 1);
+            assertThat(storage.lastIndex()).isEqualTo(5);
+        }
+    }
+
     @Test
     void shouldDeleteOldSnapshotLaterWhenItCannotBeDeleted() throws IOException {
         syncEntries(1, 1, 2, 3);
         try (Storage storage = new Storage(directory)) {
             StateMachine<?> state = new ReplicatedLines((digest, index) -> {});
-            storage.compact(1, state);
+            storage.compact(1, state, 0, 0);
             // No system deletes a directory that has a file.
             Path old = storage.snapshotFile();
             Files.delete(old);
             Path obstacle = Files.createFile(Files.createDirectory(old).resolve("obstacle"));
 
-            storage.compact(2, state);
+            storage.compact(2, state, 0, 0);
             Files.delete(obstacle);
-            storage.compact(3, state);
+            storage.compact(3, state, 0, 0);
 
             assertThat(old).doesNotExist();
         }
@@ -127,7 +149,7 @@ class StorageTest {
         syncEntries(1, 1);
         Path snapshot;
         try (Storage storage = new Storage(directory)) {
-            storage.compact(1, new ReplicatedLines((digest, index) -> {}));
+            storage.compact(1, new ReplicatedLines((digest, index) -> {}), 0, 0);
             snapshot = storage.snapshotFile();
         }
         Files.write(snapshot, LogFileTest.flip(Files.readAllBytes(snapshot), 100));

@@ -56,7 +56,7 @@ public final class Demo {
         first.kill();
         running.remove(first);
         System.out.println("killed member " + first.id());
-        // The others take a snapshot after every 100 entries, and discard those that the killed member lacks.
+        // The others take a snapshot after every 100 entries and keep only 50, too few for the killed member.
         MemberProcess leader = write(240);
 
         MemberProcess restarted = start(first.id());
