@@ -72,9 +72,18 @@
           <goals>
             <goal>test</goal>
           </goals>
+          <pomIncludes>
+            <include>*/pom.xml</include>
+            <!-- Its prebuild script copies the example, including the POM. -->
+            <include>java-raft</include>
+          </pomIncludes>
           <pomExcludes>
             <exclude>parent/pom.xml</exclude>
           </pomExcludes>
+          <scriptVariables>
+            <checkout>${project.basedir}/../..</checkout>
+            <version>${project.version}</version>
+          </scriptVariables>
           <mavenOpts>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</mavenOpts>
           <streamLogsOnFailures>true</streamLogsOnFailures>
         </configuration>

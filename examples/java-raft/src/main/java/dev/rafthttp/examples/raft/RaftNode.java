@@ -33,7 +33,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Joins {@link Raft} to a transport, a disk and a state machine. This is the class to copy. Thread-safe.
+ * Joins {@link Raft} to a transport, a disk and a state machine. Thread-safe.
  *
  * <p>One thread, the Raft thread, owns all the state. Each message, report, tick or proposal changes Raft only in
  * memory, and schedules a {@link #flush}. That runs after the events that are already waiting, so they share one sync.
