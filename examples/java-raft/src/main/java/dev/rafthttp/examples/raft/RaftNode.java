@@ -96,7 +96,7 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
         try {
             raft = new Raft(config, storage, new Random());
             transport = transports.build(new Callback(), executor, storage.snapshots());
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
             storage.close();
             throw e;
         }
