@@ -30,13 +30,16 @@ public final class Logs {
     /** Control characters, line separators and bidirectional controls, for use inside a regex character class. */
     private static final String CONTROLS = "\\p{Cc}\\u2028\\u2029\\u200e\\u200f\\u202a-\\u202e\\u2066-\\u2069";
 
+    /** The platform's line separator, as a regex. */
+    private static final String LINE_SEPARATOR = System.lineSeparator().equals("\r\n") ? "\\r\\n" : "\\n";
+
     /**
      * The text log pattern. It strips control characters to prevent log injection, so only stack traces can span
      * multiple lines.
      */
     private static final String PATTERN = "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level [%thread] %logger{20}"
             + " %replace(%msg){'[" + CONTROLS + "]+', ' '}%n"
-            + "%replace(%ex){'[" + CONTROLS + "&&[^\\n\\t]]', ' '}";
+            + "%replace(%ex){'(?!" + LINE_SEPARATOR + ")[" + CONTROLS + "&&[^\\n\\t]]', ' '}";
 
     private static final String ASYNC = "async";
 

@@ -168,7 +168,8 @@ class LogsTest {
 
         assertThat(text.lines().findFirst().orElseThrow()).endsWith("peer said \"a b [31mc 31m d e f\"");
         assertThat(text).contains("IllegalStateException: said").contains("at dev.rafthttp");
-        assertThat(text.replaceAll("[\n\t]", "")).doesNotContainPattern("[\\p{Cc}\u2028\u200f\u202e]");
+        assertThat(text.replace(System.lineSeparator(), "").replaceAll("[\n\t]", ""))
+                .doesNotContainPattern("[\\p{Cc}\u2028\u200f\u202e]");
     }
 
     @Test
