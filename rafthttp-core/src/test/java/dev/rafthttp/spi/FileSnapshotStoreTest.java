@@ -20,6 +20,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class FileSnapshotStoreTest {
@@ -86,6 +88,7 @@ class FileSnapshotStoreTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows cannot replace a file that is open")
     void shouldNotAffectOpenReaderWhenDataIsReplaced() throws IOException {
         receive(0xa, 7, KEY, "earlier");
         try (InputStream reader = Files.newInputStream(store.path(KEY))) {

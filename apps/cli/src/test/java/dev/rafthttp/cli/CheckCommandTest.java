@@ -44,7 +44,8 @@ class CheckCommandTest {
     @Test
     void shouldReportNoViolationsWhenTraceIsSafe() throws IOException {
         assertThat(run("check", trace("one", 1), trace("two", 1))).isZero();
-        assertThat(out.toString(StandardCharsets.UTF_8)).isEqualTo("messages checked: 2, safety violations: 0\n");
+        assertThat(out.toString(StandardCharsets.UTF_8))
+                .isEqualTo("messages checked: 2, safety violations: 0" + System.lineSeparator());
     }
 
     @Test
@@ -52,7 +53,7 @@ class CheckCommandTest {
         assertThat(run("check", trace("one", 1), trace("two", 2))).isEqualTo(3);
         assertThat(out.toString(StandardCharsets.UTF_8))
                 .startsWith("election-safety: term 5 has two leaders, 1 and 2 [MsgHeartbeat (term 5) from 1 to 3")
-                .endsWith("messages checked: 2, safety violations: 1\n");
+                .endsWith("messages checked: 2, safety violations: 1" + System.lineSeparator());
     }
 
     @Test
@@ -60,7 +61,7 @@ class CheckCommandTest {
         assertThat(run("check", "--ignore", "election-safety", trace("one", 1), trace("two", 2)))
                 .isZero();
         assertThat(out.toString(StandardCharsets.UTF_8))
-                .isEqualTo("messages checked: 2, safety violations: 0, ignored: 1\n");
+                .isEqualTo("messages checked: 2, safety violations: 0, ignored: 1" + System.lineSeparator());
         assertThat(run("check", "--ignore", "single-vote", trace("one", 1), trace("two", 2)))
                 .isEqualTo(3);
         assertThat(run("check", "--ignore", "votes", trace("one", 1))).isEqualTo(2);

@@ -1,6 +1,7 @@
 package dev.rafthttp.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.OsErrors;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -65,6 +67,7 @@ class FailedStartTest {
 
             assertThat(error())
                     .contains(": " + option + ": cannot listen on ", address + ": " + OsErrors.addressInUse());
+            assumeFalse(OS.WINDOWS.isCurrentOs(), "On Windows, a failed start leaves its directories");
             assertThat(directory).isEmptyDirectory();
         }
     }

@@ -5,6 +5,7 @@ import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.DropReason;
@@ -42,6 +43,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -73,6 +75,7 @@ class SessionTest extends SidecarPair {
     @ParameterizedTest
     @ValueSource(strings = {"http", "https", "unix"})
     void shouldCarryMessagesAndSnapshotsOnlyWithToken(String scheme) throws Exception {
+        assumeFalse(OS.WINDOWS.isCurrentOs() && scheme.equals("unix"), "A unix:/PATH address needs a POSIX path");
         URI url = URI.create(
                 scheme.equals("unix") ? "unix:" + directory.resolve("a.sock") : scheme + "://" + nodeA.getAuthority());
         Optional<PeerTls> tls = Optional.empty();

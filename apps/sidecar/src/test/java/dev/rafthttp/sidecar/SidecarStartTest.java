@@ -16,6 +16,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** Verifies that a sidecar acquires its directories and ports before dialing, and reports conflicts. */
 class SidecarStartTest extends SidecarPair {
@@ -57,6 +59,7 @@ class SidecarStartTest extends SidecarPair {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "A unix:/PATH address needs a POSIX path")
     void shouldNotDialWhenUnixSocketIsInUse() throws IOException {
         URI socket = URI.create("unix:" + directory.resolve("node.sock"));
         start(second(peerA, peerB, socket, "first"));
@@ -103,8 +106,8 @@ class SidecarStartTest extends SidecarPair {
         assertThatExceptionOfType(CannotRunException.class)
                 .isThrownBy(() -> new Sidecar(
                         second(peerA, peerB, nodeA, file.getFileName().toString()), Instruments.of(Optional.empty())))
-                .withMessageStartingWith(
-                        "--snapshot-dir \"" + file + "/snapshots-a\": cannot create or write to the directory")
+                .withMessageStartingWith("--snapshot-dir \"" + file.resolve("snapshots-a")
+                        + "\": cannot create or write to the directory")
                 .withMessageContaining(file.toString());
     }
 

@@ -29,6 +29,8 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -37,6 +39,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Tests the turn limit with endless reads and writes. The serving thread also acts as the client of a Unix socket, so
  * the socket is never empty or full and only the turn limit can end the loop.
  */
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "Wine has no Unix sockets")
 class TurnLimitedEndPointTest {
     private static final int BLOCK_BYTES = 1 << 10;
 

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
@@ -8,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -26,6 +28,7 @@ class CgroupLimitTest {
             4:memory:/docker/1f   | memory/memory.limit_in_bytes
             """)
     void shouldWarnOnlyWhenHeapDoesNotFitLimit(String membership, String limitFile) throws IOException {
+        assumeFalse(OS.WINDOWS.isCurrentOs() && membership.endsWith("app:1"), "Windows allows no colon in a file name");
         write("proc/self/cgroup", "5:pids:/other\n" + membership);
         write("sys/fs/cgroup/" + limitFile, 256 << 20);
 

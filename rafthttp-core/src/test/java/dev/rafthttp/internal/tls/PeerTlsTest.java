@@ -195,7 +195,7 @@ class PeerTlsTest {
 
     @Test
     void shouldReportCorruptCertificate() throws Exception {
-        String damaged = issued.certificatePem().replaceFirst("-----\nMII.{20}", "-----\nMIIBAAAAAAAAAAAAAAAAAAA");
+        String damaged = issued.certificatePem().replaceFirst("(-----\\R)MII.{20}", "$1MIIBAAAAAAAAAAAAAAAAAAA");
 
         assertThat(TlsErrors.in(files(damaged, issued.keyPem(), ca.pem())))
                 .singleElement()

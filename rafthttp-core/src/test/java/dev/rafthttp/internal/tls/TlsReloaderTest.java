@@ -28,6 +28,8 @@ import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class TlsReloaderTest {
@@ -99,6 +101,9 @@ class TlsReloaderTest {
     }
 
     @Test
+    @DisabledOnOs(
+            value = OS.WINDOWS,
+            disabledReason = "Windows creates symbolic links only with a privilege, and Wine never")
     void shouldReloadWhenSymlinkTargetChanges() throws Exception {
         // Mimic a Kubernetes secret mount: each file links to ..data/FILE, and the ..data symlink is swapped.
         Path mounted = Files.createDirectory(directory.resolve("mounted"));

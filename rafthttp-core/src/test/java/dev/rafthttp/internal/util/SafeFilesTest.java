@@ -8,6 +8,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class SafeFilesTest {
@@ -26,6 +28,7 @@ class SafeFilesTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows has no /dev/zero")
     void shouldRejectDeviceAsTlsFile() {
         assertThat(TlsErrors.in(PeerTls.mutual(ENDLESS, ENDLESS, ENDLESS)))
                 .hasSize(3)
@@ -33,6 +36,9 @@ class SafeFilesTest {
     }
 
     @Test
+    @DisabledOnOs(
+            value = OS.WINDOWS,
+            disabledReason = "Windows creates symbolic links only with a privilege, and Wine never")
     void shouldCreateParentDirectoriesBelowSymlink() throws IOException {
         Path link =
                 Files.createSymbolicLink(directory.resolve("link"), Files.createDirectory(directory.resolve("real")));

@@ -47,6 +47,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -505,6 +507,13 @@ class SnapshotServletTest {
         await().until(() -> member.snapshotOutcomes.size() == 2);
         assertThat(stored()).hasSize(1);
         assertThat(store.path(new Key(0, 6, 42))).hasBinaryContent(SNAPSHOT_DATA);
+    }
+
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows has no POSIX permissions")
+    void shouldLetOnlyOwnerReadStoredSnapshot() throws Exception {
+        DialingPeer.exchange(member, post(), BODY);
+
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(store.path(new Key(0, 6, 42)))))
                 .isEqualTo("rw-------");
     }

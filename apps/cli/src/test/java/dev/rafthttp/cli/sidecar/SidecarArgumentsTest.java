@@ -3,6 +3,7 @@ package dev.rafthttp.cli.sidecar;
 import static dev.rafthttp.fixture.TestCa.certFile;
 import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
@@ -13,6 +14,7 @@ import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.tls.PeerTls;
+import java.io.File;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -22,6 +24,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -64,6 +68,7 @@ class SidecarArgumentsTest {
                 .replace("$CERT", "--peer-cert-file=" + certFile(files) + " --peer-key-file=" + keyFile(files))
                 .replace(
                         "$CA", "--peer-trusted-ca-file=" + files.trustedCaFile().orElseThrow())
+                .replace("$DIR/", directory + File.separator)
                 .replace("$DIR", directory.toString());
     }
 
@@ -140,6 +145,7 @@ class SidecarArgumentsTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "A unix:/PATH address needs a POSIX path")
     void shouldEnforceSocketPathLengthLimit() throws IOException {
         Path longest = Files.createDirectory(
                 directory.resolve("x".repeat(102 - directory.toString().length() - "//node.sock".length())));
@@ -250,6 +256,9 @@ class SidecarArgumentsTest {
             | --peer-trusted-ca-file: trusted CA file $DIR/absent does not exist
         """)
     void shouldReportNameAndCauseOfInvalidOption(String options, String expected) {
+        assumeFalse(
+                OS.WINDOWS.isCurrentOs() && options.contains("unix:$DIR"), "A unix:/PATH address needs a POSIX path");
+
         assertThat(error(options)).contains(expand(expected)).hasLineCount(1);
     }
 

@@ -1,6 +1,7 @@
 package dev.rafthttp.nemesis.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.nemesis.trace.TraceRecord;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class TraceTest {
@@ -79,8 +81,9 @@ class TraceTest {
             assertThat(Thread.interrupted()).isTrue();
         }
 
+        assertThat(directory.toFile().list()).containsExactlyInAnyOrder("trace.jsonl", "trace.html");
+        assumeFalse(OS.WINDOWS.isCurrentOs(), "Windows has no POSIX permissions");
         assertThat(directory.toFile().list())
-                .containsExactlyInAnyOrder("trace.jsonl", "trace.html")
                 .allSatisfy(name -> assertThat(Files.getPosixFilePermissions(directory.resolve(name)))
                         .isEqualTo(PosixFilePermissions.fromString("rw-------")));
     }

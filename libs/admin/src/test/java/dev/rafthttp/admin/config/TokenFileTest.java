@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class TokenFileTest {
@@ -17,6 +19,7 @@ class TokenFileTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows has no /dev/zero")
     void shouldRejectDeviceFile() {
         assertThatThrownBy(() -> TokenFile.read(Path.of("/dev/zero"))).hasMessage("not a regular file");
     }

@@ -22,7 +22,7 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests unhandled requests and graceful shutdown. */
 class ApiServerTest {
     @ParameterizedTest
-    @EnabledOnOs({OS.LINUX, OS.MAC})
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows has no POSIX permissions")
     @CsvSource({"600, rw-------", "660, rw-rw----", "666, rw-rw-rw-", "741, rwxr----x"})
     void shouldCreateUnixSocketWithGivenMode(String mode, String expected, @TempDir Path directory) throws IOException {
         Path socket = directory.resolve("s");

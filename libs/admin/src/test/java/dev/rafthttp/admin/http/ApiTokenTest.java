@@ -77,7 +77,7 @@ class ApiTokenTest {
         return lines;
     }
 
-    @DisabledOnOs(OS.WINDOWS) // no POSIX file permissions
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows has no POSIX permissions")
     @ParameterizedTest
     @ValueSource(strings = {"rw-r--r--", "rw-----w-", "rw-rw----", "rwxrwxrwx"})
     void shouldWarnWhenTokenFileIsInsecure(String mode) throws Exception {
@@ -89,7 +89,7 @@ class ApiTokenTest {
         }
     }
 
-    @DisabledOnOs(OS.WINDOWS) // no POSIX file permissions
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows has no POSIX permissions")
     @ParameterizedTest
     @ValueSource(strings = {"rw-------", "r--------", "r--r-----", "rw-r-----"})
     void shouldNotWarnWhenTokenFileIsPrivate(String mode) throws Exception {

@@ -15,6 +15,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class DirectoryLockTest {
@@ -130,6 +132,9 @@ class DirectoryLockTest {
     }
 
     @Test
+    @DisabledOnOs(
+            value = OS.WINDOWS,
+            disabledReason = "Windows creates symbolic links only with a privilege, and Wine never")
     void shouldResolveSymbolicLinks() throws IOException {
         Path link = Files.createSymbolicLink(tempDir.resolve("link"), Files.createDirectory(tempDir.resolve("real")));
         try (DirectoryLock held = DirectoryLock.acquire(link, "the first")) {
