@@ -22,7 +22,8 @@ import java.util.regex.Pattern;
  * Thread-safe. A directory must not be shared between stores.
  *
  * <p>Once a file has its final name, it is complete and durable, and it is kept until {@link #delete} is called. A
- * later snapshot with the same group, term and index replaces the file without affecting open readers.
+ * later snapshot with the same group, term and index replaces the file without affecting open readers. Windows cannot
+ * replace a file that is open, so that transfer fails there, and the stored snapshot remains.
  */
 public final class FileSnapshotStore implements SnapshotReceiver {
     private static final HexFormat HEX = HexFormat.of();
