@@ -35,7 +35,7 @@ final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
      * Maximum page size. Pages are not charged to the memory budget, so they must be small. A line that exceeds this
      * size is split across pages.
      */
-    static final int PAGE_BYTES = 128 << 10;
+    static final int PAGE_BYTES = 64 << 10;
 
     private final TapFilter filter;
     private final TapLine format;
