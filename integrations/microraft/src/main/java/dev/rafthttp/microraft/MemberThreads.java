@@ -32,8 +32,8 @@ final class MemberThreads {
     }
 
     /**
-     * Returns a thread for nodes, which discards its timers when it is shut down. MicroRaft's default executor would keep
-     * the JVM running until all of them have expired, including the timeouts of completed queries.
+     * Returns a thread for nodes, which discards its timers when it is shut down. MicroRaft's default executor would
+     * keep the JVM running until all of them have expired, including the timeouts of completed queries.
      */
     ScheduledExecutorService newNodeThread(String suffix) {
         var thread = new ScheduledThreadPoolExecutor(1, task -> new Thread(task, "microraft-" + member + suffix));

@@ -159,9 +159,10 @@ public final class MicroRaftGroups implements AutoCloseable {
     /**
      * Creates and starts the local replica of a group, without blocking.
      *
-     * <p>A replica that terminates normally is removed. One that fails, or fails to start, remains until it is {@linkplain
-     * #remove removed} or this method replaces it, so its group never reaches the {@link UnknownGroupHandler}. Replace it
-     * only with the state restored from its store, because it would otherwise lose its votes and its log.
+     * <p>A replica that terminates normally is removed. One that fails, or fails to start, remains until it is
+     * {@linkplain #remove removed} or this method replaces it, so its group never reaches the {@link
+     * UnknownGroupHandler}. Replace it only with the state restored from its store, because it would otherwise lose its
+     * votes and its log.
      *
      * @param group the unsigned, nonzero group ID
      * @param node a builder with the state machine and either the endpoints or the restored state. This method sets the
@@ -229,9 +230,9 @@ public final class MicroRaftGroups implements AutoCloseable {
     }
 
     /**
-     * Closes the transport, and waits for at most 30 s for all nodes to terminate. If a store or state machine blocks for
-     * longer, this method logs a warning and returns without interrupting it, so that store may then still be in use.
-     * Idempotent. Must not be called on a MicroRaft or transport thread.
+     * Closes the transport, and waits for at most 30 s for all nodes to terminate. If a store or state machine blocks
+     * for longer, this method logs a warning and returns without interrupting it, so that store may then still be in
+     * use. Idempotent. Must not be called on a MicroRaft or transport thread.
      */
     @Override
     public void close() {
@@ -239,8 +240,14 @@ public final class MicroRaftGroups implements AutoCloseable {
             isClosed = true;
         }
         link.close();
-        threads.close(
-                CompletableFuture.allOf(groups().stream().map(this::remove).toArray(CompletableFuture<?>[]::new)));
+        threads.close(removeAll());
+    }
+
+    /** Holds the lock, so that a concurrent removal has queued its termination before the threads stop. */
+    private CompletableFuture<Void> removeAll() {
+        synchronized (lifecycle) {
+            return CompletableFuture.allOf(groups().stream().map(this::remove).toArray(CompletableFuture<?>[]::new));
+        }
     }
 
     @Override
@@ -354,11 +361,12 @@ public final class MicroRaftGroups implements AutoCloseable {
 
         /**
          * Sets the listener for groups whose local replica MicroRaft has terminated after a fatal failure, typically an
-         * exception from its store, also during its start. MicroRaft logs the cause. The member and its other groups keep running.
+         * exception from its store, also during its start. MicroRaft logs the cause. The member and its other groups
+         * keep running.
          *
          * <p>The listener receives the group ID on the thread of {@link #onFailure}, once the node no longer uses its
-         * store. The replica remains known, and its messages are dropped. To restart it, pass the state restored from its
-         * store to {@link MicroRaftGroups#add}.
+         * store. The replica remains known, and its messages are dropped. To restart it, pass the state restored from
+         * its store to {@link MicroRaftGroups#add}.
          */
         public Builder onGroupFailure(LongConsumer failedGroups) {
             onGroupFailure = failedGroups;

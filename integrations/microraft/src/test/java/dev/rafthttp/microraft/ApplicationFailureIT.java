@@ -23,6 +23,7 @@ import io.microraft.RaftNode;
 import io.microraft.RaftNode.RaftNodeBuilder;
 import io.microraft.RaftNodeStatus;
 import io.microraft.model.log.LogEntry;
+import io.microraft.model.log.RaftGroupMembersView;
 import io.microraft.persistence.NopRaftStore;
 import io.microraft.persistence.RaftStore;
 import java.io.IOException;
@@ -35,7 +36,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -149,13 +149,13 @@ class ApplicationFailureIT {
     @Test
     void shouldCallListenersOneAtTimeWhenTheyThrowOrClose() {
         faulty.add("onGroupFailure");
-        AtomicInteger calls = new AtomicInteger();
+        Set<Thread> callers = ConcurrentHashMap.newKeySet();
         CompletableFuture<MicroRaftGroups> built = new CompletableFuture<>();
         CompletableFuture<Void> closed = new CompletableFuture<>();
         MicroRaftGroups groups = MicroRaftGroups.builder(CLUSTER, one, List.of(one))
                 .threads(2)
                 .onGroupFailure(group -> {
-                    calls.incrementAndGet();
+                    callers.add(Thread.currentThread());
                     released.join();
                     enter("onGroupFailure", built).join().close();
                     closed.complete(null);
@@ -169,8 +169,6 @@ class ApplicationFailureIT {
             assertThat(groups.add(group, node(one, List.of(one)).setStore(store)))
                     .failsWithin(Timeouts.LONG);
         }
-        await().until(() -> calls.get() > 0);
-        assertThat(calls).hasValue(1);
 
         try (LogLines log = LogLines.of(MemberThreads.class)) {
             released.complete(null);
@@ -178,6 +176,32 @@ class ApplicationFailureIT {
             assertThat(closed).succeedsWithin(Timeouts.LONG);
             assertThat(log.warnings()).isEmpty();
         }
+        assertThat(callers).hasSize(1);
+    }
+
+    @Test
+    void shouldTerminateNodeWhenClosedDuringItsStart() {
+        CompletableFuture<Void> starting = new CompletableFuture<>();
+        RaftStore store = new NopRaftStore() {
+            @Override
+            public void persistAndFlushInitialGroupMembers(RaftGroupMembersView members) {
+                starting.complete(null);
+                released.join();
+            }
+        };
+        MicroRaftMember member = member(one, store, builder -> {});
+        running.add(member);
+        inThread(member::start);
+        assertThat(starting).succeedsWithin(Timeouts.LONG);
+        Thread closer = new Thread(member::close);
+        closer.start();
+        await().until(() -> Stream.of(closer.getStackTrace())
+                .anyMatch(frame -> frame.getClassName().equals(MemberThreads.class.getName())));
+
+        released.complete(null);
+
+        await().until(() -> !closer.isAlive());
+        assertThat(member.node().getStatus()).isEqualTo(RaftNodeStatus.TERMINATED);
     }
 
     @Test

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Compares the series of a started sidecar and relay, with TLS on every port, with a list. An alert on a series that has
- * disappeared never fires, so nobody else would notice.
+ * Compares the series of a started sidecar and relay, with TLS on every port, with a list. An alert on a series that
+ * has disappeared never fires, so nobody else would notice.
  */
 class ExportedSeriesIT {
     private final TestCa ca = new TestCa("ca");
