@@ -11,6 +11,7 @@ import dev.rafthttp.internal.callback.CallbackChain;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.FromNode;
@@ -38,7 +39,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One session with the sidecar. Thread-safe.
@@ -347,16 +347,8 @@ final class ClientSession {
     void await(CompletionStage<Void> stage) {
         if (!stage.equals(RaftCallback.ACCEPTED)) {
             CompletableFuture<Void> operation = newOperation();
-            stage.whenComplete((done, failure) -> complete(operation, failure));
+            stage.whenComplete((done, failure) -> Stages.complete(operation, failure));
             operation.join();
-        }
-    }
-
-    static void complete(CompletableFuture<Void> future, @Nullable Throwable failure) {
-        if (failure == null) {
-            future.complete(null);
-        } else {
-            future.completeExceptionally(failure);
         }
     }
 

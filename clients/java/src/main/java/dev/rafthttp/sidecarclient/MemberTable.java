@@ -14,6 +14,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.protocol.RemovalCheck;
 import dev.rafthttp.internal.util.Interrupts;
+import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.session.Member;
 import dev.rafthttp.session.Membership;
 import dev.rafthttp.session.Result;
@@ -232,7 +233,7 @@ final class MemberTable {
         for (Change next = changes.peek(); next != null && next.version <= published; next = changes.peek()) {
             changes.remove(next);
             CompletableFuture<Void> result = next.result;
-            Interrupts.runUserCode(() -> ClientSession.complete(result, failure));
+            Interrupts.runUserCode(() -> Stages.complete(result, failure));
         }
     }
 

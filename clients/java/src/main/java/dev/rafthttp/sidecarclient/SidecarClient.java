@@ -21,6 +21,7 @@ import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -445,7 +446,7 @@ public final class SidecarClient implements RaftTransport {
         if (failure instanceof RemovedMemberException removed) {
             context.reports().toRaft(raft -> raft.removed(removed));
         }
-        context.reports().execute(() -> ClientSession.complete(stopped, failure));
+        context.reports().execute(() -> Stages.complete(stopped, failure));
         context.timer().shutdownNow();
         threads.shutdown();
         // Later reports must stay in order, so keep the queue, and let its thread exit whenever it is idle.

@@ -21,6 +21,7 @@ import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.session.End;
 import dev.rafthttp.session.FetchSnapshot;
@@ -169,7 +170,7 @@ final class Snapshots {
                     response = session.read(connection, RESULT);
                 }
                 String error = response.getResult().getError();
-                ClientSession.complete(transfer, error.isEmpty() ? null : new IOException(error));
+                Stages.complete(transfer, error.isEmpty() ? null : new IOException(error));
             };
             turn.thenRun(() -> start(session, transfer, exchange));
         }
@@ -200,7 +201,7 @@ final class Snapshots {
         }
         SnapshotStatus status = failure == null ? SnapshotStatus.FINISH : SnapshotStatus.FAILURE;
         context.reports().toRaft(raft -> raft.snapshot(snapshot, status));
-        context.reports().execute(() -> ClientSession.complete(result, failure));
+        context.reports().execute(() -> Stages.complete(result, failure));
     }
 
     private static void upload(GuardedSource data, Connection connection, CompletableFuture<Void> transfer)
@@ -264,7 +265,7 @@ final class Snapshots {
                     connection.discardInput();
                 }
             } finally {
-                ClientSession.complete(transfer, rejection);
+                Stages.complete(transfer, rejection);
             }
         });
     }

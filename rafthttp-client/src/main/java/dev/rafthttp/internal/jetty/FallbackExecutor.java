@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.jetty;
 
 import dev.rafthttp.internal.util.FatalErrors;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.io.Closeable;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -25,6 +26,7 @@ final class FallbackExecutor implements Executor {
 
     private static final long KEEP_ALIVE_MILLIS = 100;
 
+    private final RateLimitedLogger failures = new RateLimitedLogger(FallbackExecutor.class);
     private final Executor pool;
     private final ThreadPoolExecutor spare;
 
@@ -46,6 +48,10 @@ final class FallbackExecutor implements Executor {
             // Report the error instead of throwing it, because callers cannot recover from it. Jetty's pool does not
             // lose the task, which it queues before trying to start a thread.
             FatalErrors.report(noThread);
+        } catch (Throwable e) {
+            FatalErrors.report(e);
+            failures.error("the executor failed to accept a task; running it on a spare thread", e);
+            pooled.close();
         }
     }
 

@@ -5,6 +5,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.queue.Dispatcher;
 import dev.rafthttp.internal.queue.QueuedMessage;
+import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.Objects;
 import java.util.Optional;
@@ -16,7 +17,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Calls the node on its own executor, one call at a time. Messages, posts, snapshots and reports all pass through one
@@ -92,20 +92,12 @@ public final class ExecutorHandoff implements Handoff {
             isProcessingSnapshot = type == MessageType.MsgSnap;
             try {
                 Objects.requireNonNull(method.call(), "RaftCallback.process returned null")
-                        .whenComplete(this::complete);
+                        .whenComplete((done, failure) -> Stages.complete(result, failure));
             } catch (Throwable e) {
                 result.completeExceptionally(e);
             }
             isProcessingSnapshot = false;
             turn.onDelivered();
-        }
-
-        private void complete(@Nullable Void done, @Nullable Throwable failure) {
-            if (failure == null) {
-                result.complete(null);
-            } else {
-                result.completeExceptionally(failure);
-            }
         }
 
         void cancel() {

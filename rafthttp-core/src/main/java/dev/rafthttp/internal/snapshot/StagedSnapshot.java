@@ -9,6 +9,7 @@ import dev.rafthttp.internal.peer.receive.PostReceiver;
 import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Interrupts;
+import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.io.InputStream;
@@ -159,9 +160,13 @@ public final class StagedSnapshot {
      * @param raft gets the message from the receiver, possibly after its node has detached
      */
     public CompletionStage<Void> passToReceiver(Envelope snapshot, RaftCallback raft) throws IOException {
-        return Objects.requireNonNull(
-                Interrupts.callUserCode(() -> receiver.receive(snapshot, file, stored -> process(raft, stored))),
-                "SnapshotReceiver.receive returned null");
+        // Copy the stage, because its methods are the application's code too.
+        CompletableFuture<Void> outcome = new CompletableFuture<>();
+        Interrupts.callUserCode(() -> Objects.requireNonNull(
+                        receiver.receive(snapshot, file, stored -> process(raft, stored)),
+                        "SnapshotReceiver.receive returned null")
+                .whenComplete((done, failure) -> Stages.complete(outcome, failure)));
+        return outcome;
     }
 
     private static CompletionStage<Void> process(RaftCallback raft, Envelope snapshot) {

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.util;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /** Utility methods for the completion stages that signal backpressure. */
 public final class Stages {
@@ -11,6 +12,15 @@ public final class Stages {
     public static boolean isDone(CompletionStage<Void> stage) {
         CompletableFuture<Void> future = stage instanceof CompletableFuture ? stage.toCompletableFuture() : copy(stage);
         return future.isDone() && !future.isCompletedExceptionally();
+    }
+
+    /** Completes a future, exceptionally unless {@code failure} is null. */
+    public static void complete(CompletableFuture<Void> future, @Nullable Throwable failure) {
+        if (failure == null) {
+            future.complete(null);
+        } else {
+            future.completeExceptionally(failure);
+        }
     }
 
     /** Copies a stage, because not all implementations support {@link CompletionStage#toCompletableFuture}. */

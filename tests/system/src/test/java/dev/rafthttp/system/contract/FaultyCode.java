@@ -9,6 +9,7 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportStatus;
+import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecarclient.Loss;
 import dev.rafthttp.sidecarclient.SidecarListener;
@@ -26,9 +27,11 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -179,7 +182,17 @@ final class FaultyCode {
             @Override
             public CompletionStage<Void> receive(
                     Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft) throws IOException {
-                return enter("receive", receiver).receive(snapshot, data, raft);
+                CompletableFuture<Void> stage = new CompletableFuture<>() {
+                    @Override
+                    public CompletableFuture<Void> whenComplete(BiConsumer<? super Void, ? super Throwable> action) {
+                        enter("whenComplete");
+                        return super.whenComplete(action);
+                    }
+                };
+                enter("receive", receiver)
+                        .receive(snapshot, data, raft)
+                        .whenComplete((done, failure) -> Stages.complete(stage, failure));
+                return stage;
             }
         };
     }

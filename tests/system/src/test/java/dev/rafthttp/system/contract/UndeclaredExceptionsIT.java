@@ -62,6 +62,7 @@ class UndeclaredExceptionsIT {
     private final CountedDeflate deflate = new CountedDeflate();
     private final TestCa ca = new TestCa("ca");
     private final ExecutorService raftThread = Executors.newSingleThreadExecutor();
+    private final ExecutorService pool = Executors.newCachedThreadPool();
     private final Set<Long> received = ConcurrentHashMap.newKeySet();
     private final AtomicLong indexes = new AtomicLong();
     private final List<AutoCloseable> running = new ArrayList<>();
@@ -103,6 +104,7 @@ class UndeclaredExceptionsIT {
             each.close();
         }
         raftThread.shutdown();
+        pool.shutdown();
         await().until(() -> deflate.nativeBytes() == 0);
     }
 
@@ -111,7 +113,8 @@ class UndeclaredExceptionsIT {
     void shouldContinueInLibrary(Kind kind, boolean hasExecutor) {
         urlA = withTls(urlA);
         urlB = withTls(urlB);
-        methods.addAll(List.of("directory", "freeBytes", "onEvent", "sent", "received", "forUnknown", "names"));
+        methods.addAll(List.of("directory", "freeBytes", "whenComplete", "names", "pool"));
+        methods.addAll(List.of("onEvent", "sent", "received", "forUnknown"));
         methods.addAll(List.of("newCompressor", "compress", "Compressor.close"));
         methods.addAll(List.of("newDecompressor", "decompress", "Decompressor.close"));
         // Only the first of the two listeners throws in these methods.
@@ -119,6 +122,7 @@ class UndeclaredExceptionsIT {
         JettyRaftTransport.Builder builder = library(A, urlA)
                 .listener(faults.transportListener())
                 .listener(faults.transportListener())
+                .executor(task -> faults.enter("pool", pool).execute(task))
                 .remotePolicy((id, urls) -> faults.enter("allows", true))
                 .compression(faults.around(deflate))
                 .snapshotReceiver(faults.around(new FileSnapshotStore(directory.resolve("a"))));
@@ -144,7 +148,7 @@ class UndeclaredExceptionsIT {
                 .token(() -> faults.enter("token", "secret"))
                 .listener(faults.sidecarListener());
         if (hasExecutor) {
-            methods.addAll(List.of("directory", "freeBytes"));
+            methods.addAll(List.of("directory", "freeBytes", "whenComplete"));
             builder.callbackExecutor(faultyExecutor())
                     .snapshotReceiver(faults.around(new FileSnapshotStore(directory.resolve("a"))));
         } else {
