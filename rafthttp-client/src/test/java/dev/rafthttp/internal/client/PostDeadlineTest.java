@@ -67,7 +67,19 @@ class PostDeadlineTest {
             }
         }
 
-        /** Jetty would otherwise fail the request from its own thread, in a race with the deadline. */
+        /** Hides the close from Jetty's reader, which would otherwise fail the request in a race with the deadline. */
+        @Override
+        public int fill(ByteBuffer buffer) throws IOException {
+            return losesWrites ? 0 : super.fill(buffer);
+        }
+
+        @Override
+        protected void needsFillInterest() {
+            if (!losesWrites) {
+                super.needsFillInterest();
+            }
+        }
+
         @Override
         public void onClose(Throwable cause) {
             if (!losesWrites) {
