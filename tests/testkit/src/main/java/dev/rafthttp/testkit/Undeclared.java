@@ -4,7 +4,7 @@ package dev.rafthttp.testkit;
 public final class Undeclared {
     private Undeclared() {}
 
-    @SuppressWarnings("unchecked") // The cast is erased, which is the purpose of this method.
+    @SuppressWarnings({"unchecked", "DoNotCallSuggester"}) // Throwing through an erased cast is the whole purpose.
     public static <E extends Throwable> void raise(Throwable failure) throws E {
         throw (E) failure;
     }
