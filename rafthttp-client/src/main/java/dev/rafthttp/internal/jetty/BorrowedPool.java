@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.jetty;
 
+import dev.rafthttp.internal.util.Interrupts;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.util.thread.ThreadPool;
 import org.jspecify.annotations.Nullable;
@@ -15,8 +16,8 @@ final class BorrowedPool implements ThreadPool {
 
     private volatile @Nullable Thread starter;
 
-    BorrowedPool(Executor executor, String name, OwnThreads own) {
-        this.executor = executor;
+    BorrowedPool(Executor supplied, String name, OwnThreads own) {
+        this.executor = task -> Interrupts.runUserCode(() -> supplied.execute(task));
         this.own = own;
         fallback = new FallbackExecutor(executor, task -> {
             Thread spare = new Thread(task, name + "-late");

@@ -9,6 +9,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,13 +60,18 @@ final class FallbackExecutor implements Executor {
     private final class PoolTask implements Runnable, Closeable {
         private final Runnable task;
 
+        /** An executor that throws may have queued the task all the same. */
+        private final AtomicBoolean hasStarted = new AtomicBoolean();
+
         PoolTask(Runnable task) {
             this.task = task;
         }
 
         @Override
         public void run() {
-            task.run();
+            if (hasStarted.compareAndSet(false, true)) {
+                task.run();
+            }
         }
 
         @Override
@@ -75,13 +81,13 @@ final class FallbackExecutor implements Executor {
 
         private void runLogged() {
             try {
-                task.run();
+                run();
             } catch (RejectedExecutionException stopped) {
                 // Jetty's tasks also set timers, whose scheduler may have stopped. Their connections close with their
                 // server.
                 LOG.debug("a task could not continue because its scheduler has stopped", stopped);
             } catch (Throwable e) {
-                LOG.error("task failed after the thread pool had stopped", e);
+                LOG.error("task failed on the spare thread", e);
             }
         }
     }

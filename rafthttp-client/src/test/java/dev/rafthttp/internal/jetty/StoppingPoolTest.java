@@ -10,6 +10,7 @@ import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.Timeouts;
+import dev.rafthttp.testkit.Undeclared;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Stops the pool that a transport gives to Jetty, while one task runs and others are queued behind it. */
+/** Tests the pool that a transport gives to Jetty, while that pool stops or the executor behind it fails. */
 class StoppingPoolTest {
     private final List<String> ran = new CopyOnWriteArrayList<>();
 
@@ -84,6 +85,36 @@ class StoppingPoolTest {
             await().untilAsserted(() -> assertThat(log.all())
                     .extracting(event -> event.getThrowableProxy().getMessage())
                     .containsExactly("a bug"));
+        }
+    }
+
+    @Test
+    @ExpectedErrors("after queueing")
+    void shouldRunTaskOnceWhenExecutorQueuesItAndThrows() {
+        List<Runnable> queued = new CopyOnWriteArrayList<>();
+        Executor faulty = task -> {
+            queued.add(task);
+            throw new IllegalStateException("failed after queueing the task");
+        };
+        try (TransportRuntime runtime = runtime(config -> config.executor(faulty))) {
+            runtime.threads().execute(() -> ran.add("task"));
+            await().until(() -> !ran.isEmpty());
+
+            queued.forEach(Runnable::run);
+
+            assertThat(ran).containsExactly("task");
+        }
+    }
+
+    @Test
+    @ExpectedErrors("failed to accept a task")
+    void shouldRunTaskAndRestoreFlagWhenExecutorIsInterrupted() {
+        Executor faulty = task -> Undeclared.raise(new InterruptedException());
+        try (TransportRuntime runtime = runtime(config -> config.executor(faulty))) {
+            runtime.threads().execute(() -> ran.add("task"));
+
+            assertThat(Thread.interrupted()).isTrue();
+            await().until(() -> ran.contains("task"));
         }
     }
 
