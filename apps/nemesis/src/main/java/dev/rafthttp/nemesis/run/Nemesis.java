@@ -377,7 +377,10 @@ public final class Nemesis {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 checkCanceled();
-            } catch (Exception e) {
+            } catch (Error e) {
+                // Let a failed assertion reach the test framework with its stack trace.
+                throw e;
+            } catch (Throwable e) {
                 String cause = e instanceof RemoteRun.CommandFailure ? e.getMessage() : Failures.brief(e);
                 String problem = " " + String.join(", ", members) + ": " + cause;
                 throw action == NodeControl.Action.KILL

@@ -12,6 +12,8 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.safety.SafetyProperty;
 import dev.rafthttp.testkit.ExpectedErrors;
+import dev.rafthttp.testkit.Undeclared;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -350,12 +352,12 @@ class NemesisTest {
         assertFails(run(Step.RESTARTED_LEADER), Outcome.NODE_STOPPED, "did not connect within");
     }
 
-    @Test
-    void shouldFailWhenStartThrows() {
+    @ParameterizedTest
+    @ValueSource(classes = {IllegalStateException.class, IOException.class, Throwable.class})
+    void shouldFailWhenStartThrows(Class<? extends Throwable> type) throws ReflectiveOperationException {
+        Throwable failure = type.getConstructor(String.class).newInstance("corrupt log");
         cluster.enableHistory();
-        cluster.onRestart = node -> {
-            throw new IllegalStateException("corrupt log");
-        };
+        cluster.onRestart = node -> Undeclared.raise(failure);
 
         assertFails(run(Step.RESTARTED_LEADER), Outcome.NODE_STOPPED, "the test failed to start", "corrupt log");
     }
