@@ -22,7 +22,8 @@ import org.sqlite.SQLiteConfig;
 
 /**
  * The SQLite database behind {@link SqliteDisk}. Its three tables store named state values, log entries by index, and
- * snapshot chunks by snapshot and chunk index. Writes are durable only after {@link #commit}.
+ * snapshot chunks by snapshot and chunk index. Writes are durable only after {@link #commit}. SQLite does not checksum
+ * its pages, so it detects only some damage.
  *
  * <p>The file is locked while open, so that two processes cannot run as the same member. Not thread-safe.
  */
@@ -112,7 +113,9 @@ final class SqliteFile implements AutoCloseable {
     private static Connection connect(Path path) throws SQLException {
         SQLiteConfig config = new SQLiteConfig();
         config.setLockingMode(SQLiteConfig.LockingMode.EXCLUSIVE);
-        config.setJournalMode(SQLiteConfig.JournalMode.WAL);
+        // Use a rollback journal, although WAL mode needs fewer fsyncs. SQLite treats a damaged frame as the end of its
+        // write-ahead log, and silently drops all later transactions.
+        config.setJournalMode(SQLiteConfig.JournalMode.PERSIST);
         config.setSynchronous(SQLiteConfig.SynchronousMode.FULL);
         config.setBusyTimeout(BUSY_MILLIS);
         Connection connection = config.createConnection("jdbc:sqlite:" + path);

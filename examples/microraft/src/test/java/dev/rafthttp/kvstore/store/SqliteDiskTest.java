@@ -10,6 +10,7 @@ import dev.rafthttp.microraft.OperationCodec;
 import io.microraft.model.log.LogEntry;
 import io.microraft.persistence.RestoredRaftState;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -50,15 +51,34 @@ class SqliteDiskTest extends MemberDiskTest {
     @Test
     void shouldRestoreFlushedStateAfterCrash() throws IOException {
         written();
-        // Simulate a crash by copying the database files while the database is still open.
+
+        assertRestored(open(crash()));
+    }
+
+    @Test
+    void shouldRestoreFlushedStateWhenJournalIsDamaged() throws IOException {
+        written();
+        Path left = crash();
+        try (DirectoryStream<Path> journals = Files.newDirectoryStream(left, "raft.db-*")) {
+            for (Path journal : journals) {
+                byte[] content = Files.readAllBytes(journal);
+                content[content.length / 2] ^= 1;
+                Files.write(journal, content);
+            }
+        }
+
+        assertRestored(open(left));
+    }
+
+    /** Simulates a crash by copying the database files while the database is still open. */
+    private Path crash() throws IOException {
         Path copy = Files.createDirectory(directory.resolve("left"));
         try (Stream<Path> files = Files.list(data())) {
             for (Path file : files.toList()) {
                 Files.copy(file, copy.resolve(file.getFileName()));
             }
         }
-
-        assertRestored(open(copy));
+        return copy;
     }
 
     @Test
