@@ -162,7 +162,7 @@ public final class MicroRaftGroups implements AutoCloseable {
      * <p>A replica that terminates normally is removed. One that fails, or fails to start, remains until it is
      * {@linkplain #remove removed} or this method replaces it, so its group never reaches the {@link
      * UnknownGroupHandler}. Replace it only with the state restored from its store, because it would otherwise lose its
-     * votes and its log.
+     * votes and its log. If this method itself throws, it has changed nothing, so an unknown group remains unknown.
      *
      * @param group the unsigned, nonzero group ID
      * @param node a builder with the state machine and either the endpoints or the restored state. This method sets the
@@ -364,9 +364,9 @@ public final class MicroRaftGroups implements AutoCloseable {
          * exception from its store, also during its start. MicroRaft logs the cause. The member and its other groups
          * keep running.
          *
-         * <p>The listener receives the group ID on the thread of {@link #onFailure}, once the node no longer uses its
-         * store. The replica remains known, and its messages are dropped. To restart it, pass the state restored from
-         * its store to {@link MicroRaftGroups#add}.
+         * <p>The listener runs like that of {@link #onFailure}, and receives the group ID once the node no longer uses
+         * its store. The replica remains known, and its messages are dropped. To restart it, pass the state restored
+         * from its store to {@link MicroRaftGroups#add}.
          */
         public Builder onGroupFailure(LongConsumer failedGroups) {
             onGroupFailure = failedGroups;

@@ -133,6 +133,27 @@ class ApplicationFailureIT {
     }
 
     @Test
+    void shouldReportFailureWhenListenersOfMemberThrowUndeclaredExceptions() {
+        faulty.addAll(List.of("reportListener", "onFailure"));
+        FailingStore store = new FailingStore();
+        MicroRaftMember member = member(
+                one,
+                store,
+                builder -> builder.reportListener(report -> enter("reportListener", report))
+                        .onFailure(cause -> enter("onFailure", cause)));
+        running.add(member);
+        member.start();
+        await().ignoreExceptions().until(() -> member.node().replicate("x").join() != null);
+
+        store.fail();
+        member.node().replicate("y");
+
+        await().until(faulty::isEmpty);
+        member.close();
+        assertThat(member.node().getStatus()).isEqualTo(RaftNodeStatus.TERMINATED);
+    }
+
+    @Test
     void shouldCloseLinkWhenOptionsThrowUndeclaredException() {
         faulty.add("raft");
         AtomicBoolean isClosed = new AtomicBoolean();
