@@ -32,8 +32,9 @@ final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
     private static final long MAX_BYTES = 4L << 20;
 
     /**
-     * Maximum page size. Pages are not charged to the memory budget, so they must be small. A line that exceeds this
-     * size is split across pages.
+     * The size at which a page is full; its last piece may exceed it. Pages are not charged to the memory budget, so
+     * they must be small. They also stay below 128 KiB, because Wine can corrupt a larger write to a full socket. A
+     * longer line is split across pages.
      */
     static final int PAGE_BYTES = 64 << 10;
 
