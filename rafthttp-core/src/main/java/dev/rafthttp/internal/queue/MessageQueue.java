@@ -10,6 +10,7 @@ import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.MemoryBudget.Usage;
 import dev.rafthttp.internal.util.Invariants;
+import dev.rafthttp.internal.util.Stages;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -413,10 +414,8 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     }
 
     private static void resumeSource(QueuedMessage message, @Nullable Throwable failure) {
-        if (message.backpressure != null && failure != null) {
-            message.backpressure.completeExceptionally(failure);
-        } else if (message.backpressure != null) {
-            message.backpressure.complete(null);
+        if (message.backpressure != null) {
+            Stages.complete(message.backpressure, failure);
         }
     }
 
