@@ -14,7 +14,8 @@ import java.util.Map;
  * @param snapshotEvery the number of applied entries after which the member takes a snapshot and compacts its log. It
  *     keeps up to half as many, so that a follower that is slightly behind does not need the snapshot
  * @param snapshotEveryBytes the same limit in bytes, because the log is also in the heap
- * @param maxEntriesPerMessage the most entries in a MsgApp, which is also limited to 1 MiB
+ * @param maxEntriesPerMessage the most entries in a MsgApp, which is also limited to 1 MiB. A follower receives one
+ *     MsgApp per round trip, so it catches up under load only if this exceeds the number of concurrent proposals
  */
 public record Config(
         MemberId id,

@@ -33,7 +33,7 @@ public final class Main {
 
     private static final ClusterId CLUSTER = new ClusterId(0xcafe);
     private static final Duration TICK = Duration.ofMillis(100);
-    private static final int MAX_ENTRIES_PER_MESSAGE = 64;
+    private static final int MAX_ENTRIES_PER_MESSAGE = 1024;
 
     /** Low, so that you soon see a snapshot. A real node would take one after many thousands of entries. */
     private static final int SNAPSHOT_EVERY = 100;
