@@ -86,7 +86,7 @@ func (r *rig) accept() *script {
 func (r *rig) open() (*script, fields, context.Context) {
 	s := r.accept()
 	hello := s.expect(fromNodeHello)
-	s.send(toNodeWelcome, appendBool(appendUint(appendUint(nil, 1, 7), 2, 1000), 3, true))
+	s.send(toNodeWelcome, appendUint(appendUint(nil, 1, 7), 2, 1000))
 	return s, hello, next(r.t, r.sessions)
 }
 

@@ -37,7 +37,6 @@ type session struct {
 	client   *Client
 	conn     *conn
 	id       uint64
-	progress bool          // whether the sidecar reports the progress of snapshots
 	wake     chan struct{} // wakes the writer
 	closing  atomic.Bool   // set by Client.Close
 	lastTick atomic.Int64  // the uptime at the last ping
@@ -66,7 +65,7 @@ func (c *Client) connect() (*session, error) {
 		c.session = nil
 		return nil, err
 	}
-	s.id, c.maxMessage, s.progress = welcome[1].uint, int(min(welcome[2].uint, maxMessageBytes)), welcome[3].uint != 0
+	s.id, c.maxMessage = welcome[1].uint, int(min(welcome[2].uint, maxMessageBytes))
 	s.conn.maxFrame += uint64(c.maxMessage)
 	close(c.connected)
 	return s, nil

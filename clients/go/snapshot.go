@@ -105,9 +105,6 @@ func (c *Client) SendSnapshot(ctx context.Context, snapshot Snapshot) error {
 			cancel(fmt.Errorf("cannot read the snapshot data: %w", err))
 		}
 	})
-	if !s.progress {
-		go upload()
-	}
 	for {
 		switch kind, body, err := conn.readFrame(); {
 		case err != nil && s.Err() != nil:

@@ -34,7 +34,7 @@ class SessionTest(unittest.IsolatedAsyncioTestCase):
         self.client = self.node.client
         self.addCleanup(self.node.running.cancel)
         await self.accept()
-        self.writer.write(delimited(pb.ToNode(welcome=pb.Welcome(session=1, reports_progress=True))))
+        self.writer.write(delimited(pb.ToNode(welcome=pb.Welcome(session=1))))
         await self.client.wait_connected()
 
     async def accept(self) -> pb.FromNode:

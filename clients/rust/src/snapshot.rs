@@ -46,9 +46,7 @@ pub(crate) async fn send(
     let upload = async {
         let mut data = pin!(data);
         let mut written = writer.write([Frame::SendSnapshot(request)]).await;
-        if session.reports_progress {
-            ready.notified().await;
-        }
+        ready.notified().await;
         while written.is_ok() {
             let mut chunk = BytesMut::with_capacity(CHUNK_BYTES);
             if data.read_buf(&mut chunk).await? == 0 {

@@ -85,7 +85,6 @@ impl Shared {
 #[derive(Clone, Debug)]
 pub(crate) struct SessionHandle {
     pub(crate) id: u64,
-    pub(crate) reports_progress: bool,
     pub(crate) max_message_bytes: u64,
     pub(crate) ended: CancellationToken,
 }
@@ -210,7 +209,6 @@ impl State {
     pub(crate) fn start_session(&mut self, welcome: Welcome, hello_sent: Duration) -> SessionHandle {
         let handle = SessionHandle {
             id: welcome.session,
-            reports_progress: welcome.reports_progress,
             max_message_bytes: welcome.max_message_bytes.min(MAX_MESSAGE_BYTES),
             ended: CancellationToken::new(),
         };

@@ -70,7 +70,6 @@ class _Session:
     def __init__(self, connection: Connection) -> None:
         self.connection = connection
         self.id = 0
-        self.reports_progress = False
         self.draining = False
         self.urgent, self.bulk = _Queue(URGENT_QUEUE_BYTES), _Queue(BULK_QUEUE_BYTES)
         self.recipients = set[int]()
@@ -217,8 +216,7 @@ class Client:
 
         async def upload(connection: Connection) -> NoReturn:
             await connection.write(encode(pb.FromNode(send_snapshot=request)))
-            if session.reports_progress:
-                await ready.wait()
+            await ready.wait()
             async for part in _parts(data):
                 for start in range(0, len(part), CHUNK_BYTES):
                     await connection.write(encode(pb.FromNode(chunk=bytes(part[start:start + CHUNK_BYTES]))))
@@ -343,7 +341,6 @@ class Client:
             raise SidecarError(f"no welcome within {CONNECT_SECONDS} s") from None
         session.id, self._max_message_bytes = welcome.session, min(welcome.max_message_bytes, MAX_MESSAGE_BYTES)
         connection.max_frame_bytes += self._max_message_bytes
-        session.reports_progress = welcome.reports_progress
         log.info("connected to the sidecar at %s", self._url)
         self._connected.set()
         self._handler.on_connect()

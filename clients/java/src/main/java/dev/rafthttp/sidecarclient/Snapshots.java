@@ -157,9 +157,7 @@ final class Snapshots {
                 membership.join();
                 connection.open();
                 connection.writeAndFlush(FromNode.newBuilder().setSendSnapshot(request));
-                ToNode response = session.welcome().getReportsProgress()
-                        ? session.read(connection, READY, RESULT)
-                        : ToNode.getDefaultInstance();
+                ToNode response = session.read(connection, READY, RESULT);
                 if (!response.hasResult()) {
                     // A second thread writes the data, because a failure may be reported before its end.
                     start(session, transfer, () -> upload(data, connection, transfer));

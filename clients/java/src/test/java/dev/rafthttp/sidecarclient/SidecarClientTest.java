@@ -860,8 +860,7 @@ class SidecarClientTest {
         }
 
         Wire welcome() throws IOException {
-            write(ToNode.newBuilder()
-                    .setWelcome(Welcome.newBuilder().setSession(1).setReportsProgress(true)));
+            write(ToNode.newBuilder().setWelcome(Welcome.newBuilder().setSession(1)));
             return this;
         }
 
