@@ -181,11 +181,28 @@ func TestUrgentMessageOvertakesFullBulkQueue(t *testing.T) {
 	}
 }
 
+func TestQueueHoldsOneTickOfHeartbeats(t *testing.T) {
+	r := newRig(t)
+	s, _, _ := r.open()
+	tick := make([]Message, 100_000)
+	for i := range tick {
+		tick[i] = Message{Member: 2, Group: uint64(i + 1), Raftpb: make([]byte, 75)}
+	}
+	r.Send(tick...) // Nothing is written until all are queued.
+	for i, heartbeat := range tick {
+		if i%1000 == 0 {
+			s.Write(pingFrame)
+			equal(t, len(r.lost), 0)
+		}
+		equal(t, s.expect(fromNodeMessage)[2].uint, heartbeat.Group)
+	}
+}
+
 func TestEmptyQueueAcceptsAnySize(t *testing.T) {
 	r := newRig(t)
 	s, _, _ := r.open()
-	r.Send(Message{Member: 2, Raftpb: make([]byte, bulkBytes+1), Bulk: true})
-	equal(t, len(s.expectMessage()), bulkBytes+1)
+	r.Send(Message{Member: 2, Raftpb: make([]byte, queueBytes+1), Bulk: true})
+	equal(t, len(s.expectMessage()), queueBytes+1)
 }
 
 func TestNoMessageOutlivesItsSession(t *testing.T) {

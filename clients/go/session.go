@@ -16,10 +16,9 @@ const (
 	// A session ends when the sidecar is silent, or this process is suspended, for this long.
 	silenceTimeout = 4 * time.Second
 
-	// The queue limits. The urgent queue holds about 50,000 heartbeats.
-	urgentBytes     = 8 << 20
-	bulkBytes       = 32 << 20
-	queueFullDetail = "the queue to the sidecar is full (32 MiB for entries, 8 MiB for other messages)"
+	// The limit of each queue. The urgent one must hold a tick's heartbeats of all groups: at least 100,000.
+	queueBytes      = 32 << 20
+	queueFullDetail = "the queue to the sidecar is full (32 MiB for entries, and as much for other messages)"
 
 	// Further offers are ignored. A sidecar has at most 256 on offer, and one more for each of 256 peers.
 	maxFetches = 512
@@ -54,7 +53,7 @@ type session struct {
 func (c *Client) connect() (*session, error) {
 	s := &session{client: c, wake: make(chan struct{}, 1), recipients: map[uint64]bool{}}
 	s.transfers = map[uint64]chan struct{}{}
-	s.urgent.limit, s.bulk.limit = urgentBytes, bulkBytes
+	s.urgent.limit, s.bulk.limit = queueBytes, queueBytes
 	s.Context, s.end = context.WithCancelCause(c.ctx)
 	welcome, err := s.handshake()
 

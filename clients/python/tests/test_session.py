@@ -58,6 +58,12 @@ class SessionTest(unittest.IsolatedAsyncioTestCase):
             pass
         self.assertEqual(frame.message.raftpb, b"heartbeat")
 
+    async def test_should_queue_one_tick_of_heartbeats(self) -> None:
+        for group in range(1, 100_001):
+            self.client.send(Message(2**64 - 1, bytes(75), group=group))
+
+        self.assertEqual(len(self.node.losses), 0)
+
     async def test_should_ping_when_delivery_is_blocked(self) -> None:
         self.node.accepting.clear()
         self.writer.write(message(b"first") + message(b"second"))

@@ -46,7 +46,7 @@ impl Client {
     }
 
     /// Queues a message other than a MsgSnap. If there is no session or the queue is full, the message is dropped and
-    /// reported as an [`Event::Loss`]. The queues hold 8 MiB of urgent and 32 MiB of bulk messages.
+    /// reported as an [`Event::Loss`]. The queues hold 16 MiB of urgent and 32 MiB of bulk messages.
     pub fn send(&self, message: Message, priority: Priority) {
         self.shared.with(|state| state.send(message, priority));
         self.shared.sent.notify_waiters();

@@ -19,8 +19,8 @@ use crate::{Error, Event, Loss, Message, Priority, Result};
 
 /// No sidecar has a higher size limit.
 const MAX_MESSAGE_BYTES: u64 = 512 << 20;
-/// Holds a round of about 80,000 heartbeats.
-const URGENT_BYTES: usize = 8 << 20;
+/// Must hold a tick's heartbeats of all groups: at least 100,000.
+const URGENT_BYTES: usize = 16 << 20;
 pub(crate) const BULK_BYTES: usize = 32 << 20;
 const INBOX_BYTES: usize = 8 << 20;
 /// The size at which a write takes no more frames. An urgent message waits for at most one write.

@@ -96,6 +96,15 @@ async fn reports_full_queue_but_accepts_any_size_when_empty() {
 }
 
 #[tokio::test]
+async fn queues_one_tick_of_heartbeats() {
+    let (_sidecar, _session, client, mut events) = connect().await;
+    // The runtime has one thread, so nothing is written until all are queued.
+    (2..100_002).for_each(|group| client.send(message(group, 75), Priority::Urgent));
+    client.send(message(1, 16 << 20), Priority::Urgent);
+    expect_loss(&mut events, &[1], "queue_full").await;
+}
+
+#[tokio::test]
 async fn reports_recipients_and_later_messages_when_session_ends() {
     let (_sidecar, session, client, mut events) = connect().await;
     client.send(message(5, 1), Priority::Urgent);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class MessageQueues<T> {
 
-    /** The heap that a decoded message needs beyond its encoding. It limits a queue to about 100,000 heartbeats. */
+    /** The heap that a decoded message needs beyond its encoding. A default queue must hold 100,000 heartbeats. */
     private static final int OVERHEAD_BYTES = 256;
 
     private final long maxBytes;
