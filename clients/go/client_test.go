@@ -11,6 +11,8 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -425,6 +427,18 @@ func TestSurplusOfferIsIgnored(t *testing.T) {
 	equal(t, ctx.(*session).fetches.Add(-1), maxFetches-1)
 	s.send(toNodeSnapshotOffer, appendUint(offer, 1, 2))
 	equal(t, r.accept().expect(fromNodeFetchSnapshot)[2].uint, 2)
+}
+
+func TestTokenWithByteOrderMarkIsRejected(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	check(t, err)
+	defer listener.Close()
+	file := filepath.Join(t.TempDir(), "token")
+	check(t, os.WriteFile(file, []byte("\uFEFFsecret\r\n"), 0o600))
+	dialer, err := newDialer(Config{URL: "http://" + listener.Addr().String(), TokenFile: file})
+	check(t, err)
+	_, err = dialer.dial(context.Background(), 0)
+	contains(t, err, "byte order mark")
 }
 
 func TestInvalidURLIsRejected(t *testing.T) {

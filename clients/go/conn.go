@@ -111,7 +111,12 @@ func (d *dialer) upgrade(c *conn) error {
 		if err != nil {
 			return fmt.Errorf("cannot read the token: %w", err)
 		}
-		request.Header.Set("Authorization", "Bearer "+string(bytes.TrimSpace(token)))
+		token = bytes.TrimSpace(token)
+		if bytes.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
+			return fmt.Errorf("the token in %s contains whitespace or non-ASCII characters; "+
+				"save it as one line of UTF-8 without a byte order mark", d.tokenFile)
+		}
+		request.Header.Set("Authorization", "Bearer "+string(token))
 	}
 	if err := request.Write(c.Conn); err != nil {
 		return err

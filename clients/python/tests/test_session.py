@@ -7,10 +7,12 @@ import sys
 import tempfile
 import time
 import unittest
+from pathlib import Path
 from unittest import mock
 
-from rafthttp_sidecar import Client, Loss, Message, Peer, _client
+from rafthttp_sidecar import Client, Loss, Message, Peer, SidecarError, _client
 from rafthttp_sidecar import session_pb2 as pb
+from rafthttp_sidecar._connection import Dialer
 from sidecars import Node, read_frame, until, varint
 
 
@@ -63,6 +65,14 @@ class SessionTest(unittest.IsolatedAsyncioTestCase):
             self.client.send(Message(2**64 - 1, bytes(75), group=group))
 
         self.assertEqual(len(self.node.losses), 0)
+
+    async def test_should_name_encoding_when_token_has_byte_order_mark(self) -> None:
+        directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for encoding in "utf-8-sig", "utf-16":
+            (directory / "token").write_text("secret\n", encoding)
+            with self.assertRaisesRegex(SidecarError, "byte order mark"):
+                async with Dialer(f"unix:{directory}/absent", directory / "token", None).connect():
+                    pass
 
     async def test_should_ping_when_delivery_is_blocked(self) -> None:
         self.node.accepting.clear()

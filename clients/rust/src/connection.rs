@@ -2,7 +2,7 @@
 
 use std::fmt::Debug;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use bytes::{Buf, BytesMut};
@@ -104,6 +104,16 @@ pub(crate) struct Connector {
     token_file: Option<PathBuf>,
 }
 
+async fn read_token(path: &Path) -> io::Result<String> {
+    let token = String::from_utf8_lossy(&tokio::fs::read(path).await?).trim().to_owned();
+    if token.bytes().all(|byte| byte.is_ascii_graphic()) {
+        return Ok(token);
+    }
+    let problem = "the token contains whitespace or non-ASCII characters; save it as one line of UTF-8 without a byte \
+                   order mark";
+    Err(io::Error::new(io::ErrorKind::InvalidData, problem))
+}
+
 impl Connector {
     pub(crate) fn new(config: &Config) -> Result<Connector> {
         let url = &config.url;
@@ -120,10 +130,10 @@ impl Connector {
             self.host_header
         );
         if let Some(path) = &self.token_file {
-            let token = tokio::fs::read_to_string(path).await.map_err(|error| {
+            let token = read_token(path).await.map_err(|error| {
                 io::Error::new(error.kind(), format!("cannot read token file {}: {error}", path.display()))
             })?;
-            request += &format!("Authorization: Bearer {}\r\n", token.trim());
+            request += &format!("Authorization: Bearer {token}\r\n");
         }
         let mut stream = self.address.connect().await?;
         stream.write_all((request + "\r\n").as_bytes()).await?;
@@ -243,5 +253,19 @@ impl Writer {
 
     pub(crate) async fn shutdown(&mut self) -> io::Result<()> {
         self.0.shutdown().await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::read_token;
+
+    #[tokio::test]
+    async fn names_byte_order_mark_in_token_file() {
+        let path = std::env::temp_dir().join(format!("rafthttp-token-{}", std::process::id()));
+        std::fs::write(&path, "\u{feff}secret\r\n").unwrap();
+        let result = read_token(&path).await;
+        std::fs::remove_file(path).unwrap();
+        assert!(result.unwrap_err().to_string().contains("byte order mark"));
     }
 }

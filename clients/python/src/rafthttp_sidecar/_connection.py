@@ -102,6 +102,14 @@ class Connection:
             self._writer.write_eof() if self._writer.can_write_eof() else self._writer.close()
 
 
+def _read_token(file: Path) -> str:
+    token = file.read_bytes().strip()
+    if not all(0x20 < byte < 0x7f for byte in token):
+        raise SidecarError(f"the token in {file} contains whitespace or non-ASCII characters; save it as one line of"
+                           " UTF-8 without a byte order mark")
+    return token.decode()
+
+
 class Dialer:
     def __init__(self, url: str, token_file: Path | None, tls: ssl.SSLContext | None) -> None:
         self._url, self._token_file = urllib.parse.urlsplit(url), token_file
@@ -118,7 +126,7 @@ class Dialer:
             request = (f"GET /v1/session HTTP/1.1\r\nHost: {self._url.netloc or 'localhost'}\r\n"
                        "Connection: Upgrade\r\nUpgrade: rafthttp-session\r\n")
             if self._token_file:
-                request += f"Authorization: Bearer {self._token_file.read_text().strip()}\r\n"
+                request += f"Authorization: Bearer {_read_token(self._token_file)}\r\n"
             if self._url.scheme == "unix":
                 try:
                     reader, writer = await asyncio.open_unix_connection(self._url.path)

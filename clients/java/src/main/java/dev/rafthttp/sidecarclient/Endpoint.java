@@ -65,7 +65,8 @@ record Endpoint(
     static String checkToken(String text) throws IOException {
         String token = text.strip();
         if (!token.matches("[!-~]+")) {
-            throw new IOException("the token is empty, or contains whitespace or non-ASCII characters");
+            throw new IOException("the token is empty, or contains whitespace or non-ASCII characters; save it as one"
+                    + " line of UTF-8 without a byte order mark");
         }
         return token;
     }

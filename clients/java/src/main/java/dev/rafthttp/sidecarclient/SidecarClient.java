@@ -31,6 +31,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -523,7 +524,9 @@ public final class SidecarClient implements RaftTransport {
          * @throws UncheckedIOException if the file cannot be read or contains no valid token
          */
         public Builder tokenFile(Path file) {
-            token = checked("token file " + file, () -> Endpoint.checkToken(Files.readString(file)));
+            token = checked(
+                    "token file " + file,
+                    () -> Endpoint.checkToken(new String(Files.readAllBytes(file), StandardCharsets.UTF_8)));
             return this;
         }
 

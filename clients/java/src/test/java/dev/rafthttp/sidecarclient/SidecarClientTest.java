@@ -9,6 +9,7 @@ import static dev.rafthttp.session.Member.Dialect.DIALECT_ETCD;
 import static dev.rafthttp.session.Member.Status.STATUS_LEARNER;
 import static dev.rafthttp.session.Member.Status.STATUS_REMOVED;
 import static dev.rafthttp.session.Member.Status.STATUS_VOTER;
+import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -224,6 +225,15 @@ class SidecarClientTest {
 
         assertThat(first.request).contains("\r\nAuthorization: Bearer old\r\n");
         assertThat(new Wire().request).contains("\r\nAuthorization: Bearer new\r\n");
+    }
+
+    @Test
+    void shouldNameEncodingWhenTokenFileIsUtf16(@TempDir Path directory) throws Exception {
+        Path file = Files.writeString(directory.resolve("token"), "secret\r\n", UTF_16);
+
+        assertThatThrownBy(() -> SidecarClient.builder(URI.create("unix:/absent"), PEER, new ClusterId(1))
+                        .tokenFile(file))
+                .hasMessageContaining("UTF-8 without a byte order mark");
     }
 
     @Test

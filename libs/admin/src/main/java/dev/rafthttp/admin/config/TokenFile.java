@@ -71,9 +71,13 @@ public final class TokenFile implements Supplier<String> {
             throw new IOException("file exceeds the limit of " + MAX_BYTES + " bytes");
         }
         String token = new String(content, StandardCharsets.UTF_8).strip();
-        if (token.isEmpty() || token.chars().anyMatch(c -> c <= ' ' || c > '~')) {
-            throw new IOException(
-                    token.isEmpty() ? "file is empty" : "token contains whitespace or non-ASCII characters");
+        if (token.isEmpty()) {
+            throw new IOException("file is empty");
+        }
+        // A byte order mark is not skipped, because curl and Prometheus would send it as part of the token.
+        if (token.chars().anyMatch(c -> c <= ' ' || c > '~')) {
+            throw new IOException("token contains whitespace or non-ASCII characters; save it as one line of UTF-8"
+                    + " without a byte order mark");
         }
         return token;
     }
