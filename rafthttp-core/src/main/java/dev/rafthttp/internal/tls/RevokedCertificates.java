@@ -43,8 +43,6 @@ final class RevokedCertificates {
     /** The size limit for the file, which leaves room for PEM's encoding and for text between the blocks. */
     static final int MAX_FILE_BYTES = 4 * MAX_DER_BYTES;
 
-    private static final String PEM = "-----BEGIN ";
-    private static final String LABEL = "X509 CRL";
     private static final Interner<RevocationList> SHARED = new Interner<>();
 
     private final List<RevocationList> lists;
@@ -93,33 +91,27 @@ final class RevokedCertificates {
      */
     static synchronized RevokedCertificates read(byte[] content, List<X509Certificate> trusted)
             throws InvalidPemException {
+        CrlFile file = new CrlFile(content);
+        List<CrlFile.Block> blocks = file.blocks();
+        int bytes = blocks.stream().mapToInt(block -> block.der().length).sum();
+        if (bytes > MAX_DER_BYTES) {
+            throw tooLarge(bytes);
+        }
         List<RevocationList> lists = new ArrayList<>();
-        for (byte[] der : blocks(content)) {
-            for (X509CRL crl : parse(der)) {
-                checkSignature(crl, trusted);
-                lists.add(SHARED.intern(RevocationList.of(crl)));
+        for (CrlFile.Block block : blocks) {
+            try {
+                for (X509CRL crl : parse(block.der())) {
+                    checkSignature(crl, trusted);
+                    lists.add(SHARED.intern(RevocationList.of(crl)));
+                }
+            } catch (InvalidPemException e) {
+                throw file.located(e, block.offset());
             }
         }
         if (lists.isEmpty()) {
             throw new InvalidPemException("contains no CRL");
         }
         return new RevokedCertificates(List.copyOf(lists));
-    }
-
-    private static List<byte[]> blocks(byte[] content) throws InvalidPemException {
-        List<byte[]> blocks = new ArrayList<>();
-        if (new String(content, StandardCharsets.ISO_8859_1).contains(PEM)) {
-            for (PemFile.Block block : PemFile.parse(content).labelled(LABEL)) {
-                blocks.add(block.bytes());
-            }
-        } else {
-            blocks.add(content);
-        }
-        int bytes = blocks.stream().mapToInt(der -> der.length).sum();
-        if (bytes > MAX_DER_BYTES) {
-            throw tooLarge(bytes);
-        }
-        return blocks;
     }
 
     /** Returns the error for CRLs that exceed a size limit. It names a heap size that is sufficient. */
@@ -144,6 +136,9 @@ final class RevokedCertificates {
             // The JDK ignores trailing data, which could be a damaged CRL.
             if (!new String(der, end, der.length - end, StandardCharsets.ISO_8859_1).isBlank()) {
                 throw new CRLException("unexpected data at offset " + end);
+            }
+            if (crls.isEmpty()) {
+                throw new CRLException("the block is empty");
             }
             return crls;
         } catch (GeneralSecurityException | RuntimeException e) {

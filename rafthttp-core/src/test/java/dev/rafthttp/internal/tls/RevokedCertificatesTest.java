@@ -13,9 +13,11 @@ import java.nio.file.Path;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Date;
 import java.util.List;
+import java.util.stream.Stream;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.CRLReason;
 import org.bouncycastle.asn1.x509.Extension;
@@ -134,8 +136,91 @@ class RevokedCertificatesTest {
         assertProblem(Arrays.copyOf(der, der.length - 1), "contains a malformed CRL: ");
         assertProblem(Arrays.copyOf(pem(ca.revoke(one)), 200), "is truncated: missing END line");
         assertProblem(Arrays.copyOf(der, der.length + 1), "contains a malformed CRL: ");
-        assertProblem(new byte[RevokedCertificates.MAX_DER_BYTES + 1], "contains more than ");
+        assertProblem(Arrays.copyOf(der, RevokedCertificates.MAX_DER_BYTES + 1), "contains more than ");
         assertProblem(pem(forged), "contains a CRL from CN=ca with an invalid signature");
+    }
+
+    private static byte[] concat(byte[] first, byte[] second) {
+        byte[] both = Arrays.copyOf(first, first.length + second.length);
+        System.arraycopy(second, 0, both, first.length, second.length);
+        return both;
+    }
+
+    @Test
+    void shouldApplySecondCrlWhenItIsIndentedOrAmongComments() throws Exception {
+        String first = TestCa.pem(other.revoke());
+        String second = TestCa.pem(ca.revoke(one));
+        String disabled = TestCa.pem(ca.revoke(two)).replaceAll("(?m)^", "# ");
+
+        for (String text : List.of(
+                first + " " + second,
+                first + second.indent(4),
+                first + "\t" + second.replace("\n", "\r\n"),
+                first.strip() + second,
+                "\uFEFF" + first + "\uFEFF  " + second,
+                "0 revoked in Århus\n" + first + "----- 東京 -----\n" + second + "--- end of file",
+                first + ca.pem() + second + disabled)) {
+            assertOnlyOneIsRevoked(text.getBytes(StandardCharsets.UTF_8));
+        }
+    }
+
+    @Test
+    void shouldReportPositionWhenSecondCrlIsBinaryOrUnreadable() throws Exception {
+        byte[] first = TestCa.pem(other.revoke()).getBytes(StandardCharsets.US_ASCII);
+        long line = TestCa.pem(other.revoke()).lines().count() + 1;
+        String second = TestCa.pem(ca.revoke(one));
+        List<byte[]> appended = new ArrayList<>(List.of(
+                ca.revoke(one).getEncoded(),
+                second.getBytes(StandardCharsets.UTF_16),
+                second.getBytes(StandardCharsets.UTF_16LE),
+                new byte[] {(byte) 0xff}));
+        Stream.of(
+                        "> " + second,
+                        "-----BEG",
+                        second.substring(1),
+                        second.replace("X509 CRL", "CRL"),
+                        second.replace("X509 CRL", "CERTIFICATE"),
+                        second.replace("-----", "\u2014"),
+                        second.replace("\nMI", "\n*I"),
+                        second.replace("\nMI", "\nMA"),
+                        second.substring(0, 100) + second,
+                        second.replaceAll("-----.*\\R", ""),
+                        second.replaceAll("(?m)^[^-].*\\R", ""))
+                .forEach(text -> appended.add(text.getBytes(StandardCharsets.UTF_8)));
+
+        assertThat(appended)
+                .allSatisfy(bytes -> assertThatThrownBy(() -> read(concat(first, bytes)))
+                        .hasMessageMatching("(?s).* \\(line (" + line + "|" + (line + 1) + "), offset \\d+\\)"));
+        assertThatThrownBy(() -> read(concat(first, appended.get(0))))
+                .hasMessageEndingWith("(line " + line + ", offset " + first.length + ")");
+    }
+
+    @Test
+    void shouldRejectOtherFormsAfterDerOrAfterCommentWithoutNewline() throws Exception {
+        byte[] der = other.revoke().getEncoded();
+        String second = TestCa.pem(ca.revoke(one));
+
+        assertProblem(concat(der, pem(ca.revoke(one))), "contains data that is not UTF-8 text");
+        assertProblem(concat(der, second.getBytes(StandardCharsets.UTF_16LE)), "contains a malformed CRL: ");
+        assertProblem(second.getBytes(StandardCharsets.UTF_16), "contains data that is not UTF-8 text");
+        assertProblem(
+                concat(pem(other.revoke()), ("# next" + second).getBytes(StandardCharsets.UTF_8)),
+                "contains a PEM block without a valid BEGIN line");
+    }
+
+    @Test
+    void shouldKeepPreviousCrlsWhenReloadedFileMixesForms(@TempDir Path directory) throws Exception {
+        Path file = Files.write(directory.resolve("revoked.crl"), pem(ca.revoke(one)));
+        TlsLoader loader = new TlsLoader(ca.mutual(directory, "member", "127.0.0.1").toBuilder()
+                .crl(file)
+                .build());
+
+        Files.write(file, concat(pem(other.revoke()), ca.revoke(one).getEncoded()));
+
+        assertThat(loader.reload()).isFalse();
+        assertThat(loader.errors()).singleElement().asString().contains("not UTF-8 text", "offset");
+        assertThat(loader.material().handshakeRejectionReason(new X509Certificate[] {one}))
+                .isPresent();
     }
 
     private void assertProblem(byte[] content, String problem) {
