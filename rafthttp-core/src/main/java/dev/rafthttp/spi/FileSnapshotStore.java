@@ -63,7 +63,7 @@ public final class FileSnapshotStore implements SnapshotReceiver {
     }
 
     /**
-     * Creates a store. The directory is created if it does not exist.
+     * Creates a store. If the directory does not exist, it is created, and only its owner can access it.
      *
      * @param maxBytes the quota for all files in the directory. Each transfer in progress may exceed it by 8 MiB
      * @throws UncheckedIOException if the directory cannot be created

@@ -15,6 +15,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -156,6 +157,7 @@ class TapCommandIT {
         stop.countDown();
         assertThat(tap.status().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isZero();
 
+        assertThat(Files.getPosixFilePermissions(trace)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
         Running check = run(stop, "check", trace.toString());
         assertThat(check.status().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isZero();
         assertThat(check.text()).startsWith("messages checked: 1,");

@@ -2,6 +2,7 @@ package dev.rafthttp.microraft;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.io.InputStream;
@@ -34,8 +35,8 @@ public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
     public ChunkReceiver(@Nullable Path directory) {
         isTemporary = directory == null;
         try {
-            if (directory != null && !Files.isDirectory(directory)) {
-                Files.createDirectories(directory);
+            if (directory != null) {
+                SafeFiles.createDirectories(directory);
             }
             this.directory = directory == null ? Files.createTempDirectory("rafthttp-uploads-") : directory;
         } catch (IOException e) {

@@ -1,21 +1,30 @@
 package dev.rafthttp.internal.util;
 
+import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Size-limited file reads and durable directory operations. All methods block. */
+/** Size-limited reads, private files, and durable directory operations. All methods block. */
 public final class SafeFiles {
+    private static final String PRIVATE_FILE = "rw-------";
+    private static final String PRIVATE_DIRECTORY = "rwx------";
+
     private SafeFiles() {}
 
     /** Reads a regular file, or returns empty if it is larger than {@code maxBytes}. */
@@ -49,14 +58,33 @@ public final class SafeFiles {
         return all;
     }
 
-    /** Durably creates a directory and any missing parents. */
+    /** Opens a file. If that creates it, only its owner can access it. */
+    public static FileChannel openPrivate(Path file, OpenOption... options) throws IOException {
+        return FileChannel.open(file, Set.of(options), mode(file, PRIVATE_FILE));
+    }
+
+    /**
+     * Creates or truncates a file, and makes it accessible only to its owner. A device or FIFO keeps its mode. Unlike a
+     * channel, the stream ignores interrupts.
+     */
+    public static OutputStream newPrivateOutputStream(Path file) throws IOException {
+        if (!Files.exists(file)) {
+            openPrivate(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)
+                    .close();
+        } else if (Files.isRegularFile(file) && isPosix(file)) {
+            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(PRIVATE_FILE));
+        }
+        return new FileOutputStream(file.toFile());
+    }
+
+    /** Durably creates a directory and any missing parents. Only their owner can access the new ones. */
     public static void createDirectories(Path directory) throws IOException {
         Path absolute = directory.toAbsolutePath();
         Path parent = absolute.getParent();
         // Check first, because Files.createDirectories fails for a symbolic link to a directory.
         if (parent != null && !Files.isDirectory(absolute)) {
             createDirectories(parent);
-            Files.createDirectories(absolute);
+            Files.createDirectories(absolute, mode(absolute, PRIVATE_DIRECTORY));
             sync(parent);
         }
     }
@@ -76,10 +104,22 @@ public final class SafeFiles {
 
     /** Makes directory entries durable. Only POSIX systems need and support an explicit directory sync. */
     private static void sync(Path directory) throws IOException {
-        if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+        if (isPosix(directory)) {
             try (FileChannel opened = FileChannel.open(directory, StandardOpenOption.READ)) {
                 opened.force(true);
             }
         }
+    }
+
+    private static FileAttribute<?>[] mode(Path path, String permissions) {
+        return isPosix(path)
+                ? new FileAttribute<?>[] {
+                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions))
+                }
+                : new FileAttribute<?>[0];
+    }
+
+    private static boolean isPosix(Path path) {
+        return path.getFileSystem().supportedFileAttributeViews().contains("posix");
     }
 }

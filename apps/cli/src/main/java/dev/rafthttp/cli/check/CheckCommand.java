@@ -4,6 +4,7 @@ import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.nemesis.trace.Diagram;
 import dev.rafthttp.nemesis.trace.TraceRecord;
 import dev.rafthttp.safety.SafetyChecker;
@@ -14,9 +15,9 @@ import java.io.FileInputStream;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -130,8 +131,8 @@ public final class CheckCommand implements Callable<Integer> {
         }
         int status = summarize(checker.report());
         if (page != null) {
-            try {
-                Files.write(page, diagram.toHtml().getBytes(StandardCharsets.UTF_8));
+            try (OutputStream html = SafeFiles.newPrivateOutputStream(page)) {
+                html.write(diagram.toHtml().getBytes(StandardCharsets.UTF_8));
             } catch (IOException e) {
                 err.println("rafthttp check: cannot write " + page + ": " + Failures.brief(e));
                 return 1;

@@ -8,16 +8,17 @@ import dev.rafthttp.cli.options.Converters;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.OptionException;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.BufferedReader;
-import java.io.File;
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
@@ -78,7 +79,7 @@ public final class TapCommand implements Callable<Integer> {
             names = "--output",
             paramLabel = "FILE",
             description = "Write a JSON trace for the check command to this file, overwriting it if it exists.")
-    private @Nullable File output;
+    private @Nullable Path output;
 
     /** @param stop counted down to stop the command */
     public TapCommand(PrintStream out, CountDownLatch stop) {
@@ -101,7 +102,7 @@ public final class TapCommand implements Callable<Integer> {
             client.filter("to", id(TO, to, names));
             client.filter("group", group);
             client.filter("type", type == null ? null : type.name());
-            File file = output;
+            Path file = output;
             client.read(stop, file == null ? lines -> print(lines, names, client) : lines -> record(lines, file));
             return 0;
         }
@@ -128,9 +129,17 @@ public final class TapCommand implements Callable<Integer> {
      * Writes the trace to a file. The file is created only after the tap has attached, so a script can wait for the
      * file to appear to know that recording has started.
      */
-    private static void record(InputStream lines, File file) throws IOException {
-        try (OutputStream trace = new FileOutputStream(file)) {
+    private static void record(InputStream lines, Path file) throws IOException {
+        try (OutputStream trace = open(file)) {
             lines.transferTo(trace);
+        }
+    }
+
+    private static OutputStream open(Path file) {
+        try {
+            return SafeFiles.newPrivateOutputStream(file);
+        } catch (IOException e) {
+            throw new CannotRunException("cannot write the trace as a private file: " + Failures.brief(e), e);
         }
     }
 

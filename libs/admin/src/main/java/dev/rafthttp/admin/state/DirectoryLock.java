@@ -1,11 +1,11 @@
 package dev.rafthttp.admin.state;
 
+import dev.rafthttp.internal.util.SafeFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
@@ -42,7 +42,7 @@ public final class DirectoryLock implements AutoCloseable {
      * @throws IOException if the directory cannot be created or written
      */
     public static DirectoryLock acquire(Path directory, String holder) throws IOException {
-        create(directory);
+        SafeFiles.createDirectories(directory);
         Path real = directory.toRealPath();
         String self = holder + ", process " + ProcessHandle.current().pid();
         String other = HELD.putIfAbsent(real, self);
@@ -54,25 +54,6 @@ public final class DirectoryLock implements AutoCloseable {
         } catch (IOException | RuntimeException e) {
             HELD.remove(real);
             throw e;
-        }
-    }
-
-    /** Durably creates a directory and any missing parents. */
-    static void create(Path directory) throws IOException {
-        Path parent = directory.toAbsolutePath().getParent();
-        if (parent != null && !Files.isDirectory(directory)) {
-            create(parent);
-            Files.createDirectories(directory);
-            sync(parent);
-        }
-    }
-
-    /** Flushes directory entries to disk. This is only required, and only supported, on POSIX systems. */
-    static void sync(Path directory) throws IOException {
-        if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-            try (FileChannel opened = FileChannel.open(directory)) {
-                opened.force(true);
-            }
         }
     }
 

@@ -6,6 +6,7 @@ import com.google.gson.JsonParseException;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.StrictJson;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.SafeFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -13,7 +14,6 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Optional;
@@ -86,8 +86,7 @@ public final class JsonFile {
                 throw new IOException(
                         "content size (" + bytes.remaining() + " bytes) exceeds the limit of " + MAX_BYTES + " bytes");
             }
-            Path directory = file.toAbsolutePath().resolveSibling("");
-            DirectoryLock.create(directory);
+            SafeFiles.createDirectories(file.toAbsolutePath().resolveSibling(""));
             try (FileChannel channel = FileChannel.open(
                     temporary,
                     StandardOpenOption.CREATE,
@@ -98,8 +97,7 @@ public final class JsonFile {
                 }
                 channel.force(true);
             }
-            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-            DirectoryLock.sync(directory);
+            SafeFiles.rename(temporary, file);
         } catch (IOException e) {
             throw new StateFileException(file, "cannot be written: " + describe(e), e);
         }
