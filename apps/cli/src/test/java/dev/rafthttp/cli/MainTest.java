@@ -287,6 +287,14 @@ class MainTest {
                         "rafthttp member-id: --config-file \"" + config + "\": line 2: unknown option initial-clutser");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"snapshot-dir", "peer-crl-file", "node-token-file"})
+    void shouldRejectEmptyPathInConfigFile(String option) throws IOException {
+        assertThat(run("sidecar", "--config-file", file(option + ": ''\n"))).isEqualTo(2);
+
+        assertThat(errLines()).singleElement().asString().contains("--" + option, "the path is empty");
+    }
+
     @Test
     void shouldReadConfigValuesAsStrings() throws IOException {
         String config = file("name: no\ninitial-cluster-token: 1.10\ninitial-cluster: no=http://127.0.0.1:11380\n");

@@ -1,17 +1,21 @@
 package dev.rafthttp.cli.options;
 
 import dev.rafthttp.internal.net.PeerUrls;
+import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.util.SafeFiles;
 import java.io.IOException;
-import java.io.Reader;
-import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
+import java.io.StringReader;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
@@ -19,6 +23,8 @@ import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.SequenceNode;
+import org.yaml.snakeyaml.nodes.Tag;
+import org.yaml.snakeyaml.reader.ReaderException;
 
 /**
  * The YAML file specified by {@code --config-file}. It maps option names, without the leading dashes, to a value or a
@@ -27,9 +33,15 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
 final class ConfigFile {
     static final String OPTION = "--config-file";
 
+    /** Leaves room for 256 peers, and keeps the parser's nodes within a heap of 64 MiB. */
+    private static final int MAX_BYTES = 256 << 10;
+
+    private static final String SAVE_AS_UTF_8 = "; save the file as UTF-8";
+
     private final String name;
     private final Map<String, String> values = new HashMap<>();
     private final Map<String, Node> keys = new LinkedHashMap<>();
+    private int valueChars;
 
     private ConfigFile(String name) {
         this.name = name;
@@ -49,31 +61,31 @@ final class ConfigFile {
     }
 
     private static ConfigFile read(String name) {
+        Path path = OptionException.convert(OPTION, name, Converters::path);
         try {
-            // Check the file type first, because opening a FIFO would block until it has a writer.
-            if (!Files.readAttributes(Path.of(name), BasicFileAttributes.class).isRegularFile()) {
-                throw OptionException.because(OPTION, name, "not a regular file");
-            }
-            try (Reader reader = Files.newBufferedReader(Path.of(name))) {
-                return parse(name, reader);
-            }
+            byte[] content = SafeFiles.read(path, MAX_BYTES)
+                    .orElseThrow(() -> OptionException.because(
+                            OPTION, name, "file exceeds the limit of " + LogText.size(MAX_BYTES)));
+            return parse(name, content);
         } catch (IOException e) {
             throw OptionException.because(OPTION, name, Converters.reason(e));
-        } catch (InvalidPathException e) {
-            throw OptionException.because(OPTION, name, e.getReason());
         }
     }
 
     /** @throws OptionException if the content is not a YAML map of values and lists */
-    static ConfigFile parse(String name, Reader reader) {
+    static ConfigFile parse(String name, byte[] utf8) {
+        String text = decode(name, utf8);
         ConfigFile file = new ConfigFile(name);
         Node content;
         try {
-            content = new Yaml().compose(reader);
+            content = new Yaml().compose(new StringReader(text));
         } catch (MarkedYAMLException e) {
             // Avoid e.getMessage(): it quotes the line, which may contain a secret.
             int line = e.getProblemMark() == null ? 1 : e.getProblemMark().getLine() + 1;
             throw OptionException.because(OPTION, name, "line " + line + ": invalid YAML: " + e.getProblem());
+        } catch (ReaderException e) {
+            String character = "U+%04X".formatted(e.getCodePoint());
+            throw OptionException.because(OPTION, name, "invalid YAML: control character " + character + SAVE_AS_UTF_8);
         } catch (RuntimeException e) {
             // SnakeYAML throws exceptions other than YAMLException for invalid tags and escapes.
             throw OptionException.because(OPTION, name, "invalid YAML: " + e.getMessage());
@@ -86,6 +98,20 @@ final class ConfigFile {
         return file;
     }
 
+    private static String decode(String name, byte[] utf8) {
+        ByteBuffer bytes = ByteBuffer.wrap(utf8);
+        try {
+            return StandardCharsets.UTF_8.newDecoder().decode(bytes).toString();
+        } catch (CharacterCodingException e) {
+            long line = 1
+                    + IntStream.range(0, bytes.position())
+                            .filter(i -> utf8[i] == '\n')
+                            .count();
+            throw OptionException.because(
+                    OPTION, name, "line " + line + ": invalid character encoding" + SAVE_AS_UTF_8);
+        }
+    }
+
     private void add(Node keyNode, Node valueNode) {
         if (!(keyNode instanceof ScalarNode scalar)) {
             throw error(keyNode, "expected an option name");
@@ -94,13 +120,30 @@ final class ConfigFile {
         if (keys.putIfAbsent(key, keyNode) != null) {
             throw error(keyNode, "duplicate key " + key);
         }
+        List<String> parts = new ArrayList<>();
         for (Node part : valueNode instanceof SequenceNode list ? list.getValue() : List.of(valueNode)) {
             if (!(part instanceof ScalarNode value)) {
                 throw error(part, "expected a value or a list of values for " + key);
             }
-            if (!value.isPlain() || !value.getValue().isEmpty()) {
-                values.merge(key, value.getValue(), (first, next) -> first + "," + next);
+            if (value.isPlain() && value.getValue().isEmpty()) {
+                continue;
             }
+            // Neither reading is safe: null as the cluster token gives other IDs as text than as an unset option.
+            if (value.getTag().equals(Tag.NULL)) {
+                throw error(
+                        part,
+                        "unquoted " + value.getValue() + " is ambiguous for " + PeerUrls.redact(key)
+                                + "; delete the line to use the default, or quote the value to use it as text");
+            }
+            // Aliases can repeat a value any number of times.
+            valueChars += value.getValue().length();
+            if (valueChars > MAX_BYTES) {
+                throw error(keyNode, "the values exceed the limit of " + LogText.size(MAX_BYTES));
+            }
+            parts.add(value.getValue());
+        }
+        if (!parts.isEmpty()) {
+            values.put(key, String.join(",", parts));
         }
     }
 

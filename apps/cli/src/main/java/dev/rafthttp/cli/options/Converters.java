@@ -15,6 +15,7 @@ import dev.rafthttp.tls.TlsVersion;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,6 +42,7 @@ public final class Converters {
     /** Registers the default converter for each type. A {@link URI} is parsed as a peer URL by default. */
     static void register(CommandLine line) {
         line.registerConverter(Duration.class, Durations::parse)
+                .registerConverter(Path.class, Converters::path)
                 .registerConverter(URI.class, Converters::peerUrl)
                 .registerConverter(NamedUrls.class, NamedUrls::parse)
                 .registerConverter(MemberId.class, Converters::memberId)
@@ -61,6 +63,18 @@ public final class Converters {
     /** Parses a hexadecimal member ID. */
     public static MemberId memberId(String text) {
         return parse(text, MemberId::parse, MEMBER_ID);
+    }
+
+    /** Rejects an empty path, which Java would resolve to the working directory. */
+    static Path path(String text) {
+        if (text.isEmpty()) {
+            throw new IllegalArgumentException("the path is empty; specify one, or omit the option");
+        }
+        try {
+            return Path.of(text);
+        } catch (InvalidPathException e) {
+            throw new IllegalArgumentException(e.getReason(), e);
+        }
     }
 
     static URI peerUrl(String text) {
@@ -99,7 +113,7 @@ public final class Converters {
 
     private static <T> T read(String name, FileReader<T> reader) {
         try {
-            return reader.read(Path.of(name));
+            return reader.read(path(name));
         } catch (IOException e) {
             throw new IllegalArgumentException(reason(e), e);
         }

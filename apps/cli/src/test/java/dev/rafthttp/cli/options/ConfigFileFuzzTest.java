@@ -4,9 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
-import java.io.ByteArrayInputStream;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
@@ -27,11 +24,8 @@ public class ConfigFileFuzzTest {
     }
 
     private static void check(byte[] input) {
-        // Reject malformed UTF-8, as Files.newBufferedReader does.
-        InputStreamReader reader =
-                new InputStreamReader(new ByteArrayInputStream(input), StandardCharsets.UTF_8.newDecoder());
         try {
-            ConfigFile.parse("file.yaml", reader).checkKeys(Set.of("member-id"));
+            ConfigFile.parse("file.yaml", input).checkKeys(Set.of("member-id"));
         } catch (OptionException invalid) {
             assertThat(invalid).hasMessageStartingWith("--config-file \"file.yaml\": ");
         }

@@ -1,0 +1,77 @@
+package dev.rafthttp.cli.options;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ConfigFileTest {
+    @TempDir
+    private Path directory;
+
+    private ConfigFile read(String content, Charset charset) throws IOException {
+        Path file = Files.writeString(directory.resolve("config.yaml"), content, charset);
+        return ConfigFile.find(List.of("--config-file=" + file), Map.of());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"null", "Null", "NULL", "~", "[a, null]"})
+    void shouldRejectUnquotedNull(String value) {
+        assertThatThrownBy(() -> read("name: a\npeer: " + value, UTF_8))
+                .hasMessageContainingAll("line 2: unquoted", "peer", "delete the line", "quote the value");
+    }
+
+    @Test
+    void shouldReadQuotedNullAsTextAndMissingValueAsUnset() throws IOException {
+        ConfigFile file = read("\uFEFFa: 'null'\r\nb: \"~\"\r\nc: ~/data # Zürich\r\nd:\r\n", UTF_8);
+
+        assertThat(file.value("a")).isEqualTo("null");
+        assertThat(file.value("b")).isEqualTo("~");
+        assertThat(file.value("c")).isEqualTo("~/data");
+        assertThat(file.value("d")).isNull();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "UTF-16, line 1: invalid character encoding",
+        "windows-1252, line 2: invalid character encoding",
+        "UTF-16LE, line 2: invalid character encoding"
+    })
+    void shouldNameEncodingWhenFileIsNotUtf8(Charset charset, String problem) {
+        assertThatThrownBy(() -> read("name: a\n# Zürich\n", charset))
+                .hasMessageEndingWith(problem + "; save the file as UTF-8");
+    }
+
+    @Test
+    void shouldNameEncodingWhenUtf16IsAlsoValidUtf8() {
+        assertThatThrownBy(() -> read("name: a\n", Charset.forName("UTF-16LE")))
+                .hasMessageEndingWith("control character U+0000; save the file as UTF-8");
+    }
+
+    @Test
+    void shouldRejectFileOnlyWhenItExceedsLimit() throws IOException {
+        String largest = "name: a\n" + "#      \n".repeat((256 << 10) / 8 - 1);
+
+        assertThat(read(largest, UTF_8).value("name")).isEqualTo("a");
+        assertThatThrownBy(() -> read(largest + "\n", UTF_8)).hasMessageEndingWith("exceeds the limit of 256 KiB");
+    }
+
+    @Test
+    void shouldRejectAliasesWhenTheyExpandBeyondLimit() {
+        String content = "name: &x " + "x".repeat(1000) + "\npeer: [" + "*x, ".repeat(1000) + "]";
+
+        assertThatThrownBy(() -> read(content, UTF_8))
+                .hasMessageEndingWith("line 2: the values exceed the limit of 256 KiB");
+    }
+}
