@@ -72,8 +72,8 @@ record FaultPlan(long seed, List<FaultRule> rules) {
             rule.reject("action", labels(FaultAction.values(), FaultAction::label));
         }
         return new FaultRule(
-                rule.optional("from", "a member name or ID", names),
-                rule.optional("to", "a member name or ID", names),
+                member(rule, "from", names),
+                member(rule, "to", names),
                 rule.optional("group", "a group ID", RoutedMessage::parseGroup),
                 types(rule),
                 choice(rule, "lane", Lane.values(), Lane::label),
@@ -85,6 +85,10 @@ record FaultPlan(long seed, List<FaultRule> rules) {
                 positive(rule, "bytesPerSecond").orElse(FaultRule.DEFAULT_BYTES_PER_SECOND),
                 positive(rule, "limit").orElse(Long.MAX_VALUE),
                 FaultRule.ANY);
+    }
+
+    private static Optional<MemberId> member(JsonFields rule, String name, Function<String, MemberId> names) {
+        return rule.has(name) ? rule.member(name, "a member name or ID", names) : Optional.empty();
     }
 
     private static Set<String> types(JsonFields rule) {

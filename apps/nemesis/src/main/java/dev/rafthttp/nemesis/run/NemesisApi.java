@@ -53,9 +53,9 @@ public final class NemesisApi {
             return;
         }
         switch (Request.getPathInContext(request)) {
-            case STOPS_PATH -> accept(request, response, callback, "member", members, nemesis::expectStop);
-            case IGNORED_PATH ->
-                accept(request, response, callback, "property", Nemesis::validProperty, nemesis::ignore);
+            case STOPS_PATH ->
+                accept(request, response, callback, "member", body -> member(body, members), nemesis::expectStop);
+            case IGNORED_PATH -> accept(request, response, callback, "property", NemesisApi::property, nemesis::ignore);
             case RESUME_PATH -> resume(request, response, callback);
             case APPLIED_PATH -> checkApplied(members, request, response, callback);
             default -> start(names, request, response, callback);
@@ -68,15 +68,23 @@ public final class NemesisApi {
             Response response,
             Callback callback,
             String field,
-            Function<String, T> parser,
+            Function<JsonFields, Optional<T>> reader,
             Consumer<T> action) {
         JsonBody.read(request, response, callback, "a JSON object with the field \"" + field + "\"", body -> {
             JsonFields fields = new JsonFields(body).only(field);
-            Optional<T> value = fields.required(field, "the name of a " + field, parser);
+            Optional<T> value = reader.apply(fields);
             fields.validate();
             action.accept(value.orElseThrow());
             Json.respond(response, callback, HttpStatus.OK_200, body);
         });
+    }
+
+    private static Optional<MemberId> member(JsonFields fields, Function<String, MemberId> members) {
+        return fields.member("member", "the name of a member", members);
+    }
+
+    private static Optional<String> property(JsonFields fields) {
+        return fields.required("property", "the name of a property", Nemesis::validProperty);
     }
 
     private void start(Map<MemberId, String> names, Request request, Response response, Callback callback) {
@@ -135,7 +143,7 @@ public final class NemesisApi {
     /** An invalid report fails the request, but does not keep the others from being checked. */
     private void checkApplied(Function<String, MemberId> members, JsonFields report) {
         report.only("member", "index", "digest");
-        Optional<MemberId> member = report.required("member", "the name of a member", members);
+        Optional<MemberId> member = member(report, members);
         Optional<Long> index = report.required("index", "an unsigned 64-bit integer", Long::parseUnsignedLong);
         Optional<String> digest = report.required("digest", "a string", HistoryChecker::validDigest);
         if (member.isPresent() && index.isPresent() && digest.isPresent()) {

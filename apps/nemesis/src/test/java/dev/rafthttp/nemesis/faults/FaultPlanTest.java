@@ -19,6 +19,18 @@ class FaultPlanTest {
     }
 
     @Test
+    void shouldRejectMemberIdWhenItIsAJsonNumberAboveNine() {
+        String rule = "{\"rules\": [{\"action\": \"drop\", \"from\": %s, \"to\": %s}]}";
+
+        assertThat(parse(rule.formatted("9", "\"11\"")).rules().get(0))
+                .extracting(FaultRule::from, FaultRule::to)
+                .containsExactly(Optional.of(new MemberId(9)), Optional.of(new MemberId(0x11)));
+        assertThatThrownBy(() -> parse(rule.formatted("10", "18446744073709551615")))
+                .hasMessageContainingAll("rules[0].from 10", "write \"a\"", "write \"ffffffffffffffff\"");
+        assertThatThrownBy(() -> parse(rule.formatted("1", "1e1"))).hasMessageContaining("hexadecimal string");
+    }
+
+    @Test
     void shouldParseAllFields() {
         FaultPlan plan = parse("""
                 {"seed": 7, "rules": [

@@ -2,7 +2,9 @@ package dev.rafthttp.admin.json;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
 import dev.rafthttp.internal.net.PeerUrls;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -59,6 +61,31 @@ public final class JsonFields {
     /** Parses a required field. */
     public <T> Optional<T> required(String name, String expected, Function<String, T> parser) {
         return field(name, expected, any -> true).flatMap(value -> parse(name, value, expected, parser));
+    }
+
+    /** Parses a required field that names a member; see {@link #memberText}. */
+    public <T> Optional<T> member(String name, String expected, Function<String, T> parser) {
+        return required(name, expected, any -> parser.apply(memberText(json.get(name))));
+    }
+
+    /**
+     * Returns the text of a member's name or hexadecimal ID.
+     *
+     * @throws IllegalArgumentException for a number other than a single digit. Messages have decimal IDs, so it could
+     *     mean either of two members
+     */
+    public static String memberText(JsonElement value) {
+        if (!(value instanceof JsonPrimitive primitive)) {
+            return "";
+        }
+        String text = primitive.getAsString();
+        if (primitive.isNumber() && text.length() > 1) {
+            String advice = text.matches("\\d{1,20}")
+                    ? ": write \"" + new BigInteger(text).toString(16) + "\" for the decimal ID " + text
+                    : "";
+            throw new IllegalArgumentException("a member ID must be a hexadecimal string" + advice);
+        }
+        return text;
     }
 
     /** Parses a required field that is either a single value or an array. */
