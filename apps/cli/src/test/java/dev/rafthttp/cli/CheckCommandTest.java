@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -141,6 +142,52 @@ class CheckCommandTest {
         assertThat(run("check", trace.toString())).isEqualTo(1);
         assertThat(err.toString(StandardCharsets.UTF_8).lines())
                 .containsExactly("rafthttp check: cannot read " + trace + ": line 2: " + reason);
+    }
+
+    @Test
+    void shouldSkipBlankLinesAndByteOrderMark() throws IOException {
+        String text = "\uFEFF" + LINE.formatted("MsgHeartbeat", 1) + "\n \t\n" + LINE.formatted("MsgHeartbeat", 2) + "\n";
+        Path trace = Files.writeString(directory.resolve("edited"), text.replace("\n", "\r\n"));
+
+        assertThat(run("check", trace.toString())).isEqualTo(3);
+        assertThat(err.size()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"RECORD,\n", "RECORD,", "RECORDRECORD\n", "RECORDRECORD", "{\"time\":\n", "{\"time\":\r\n"})
+    void shouldFailWhenLastLineIsMalformedButNotTruncated(String last) throws IOException {
+        String violation = LINE.formatted("MsgHeartbeat", 2).strip();
+        Path trace = Files.writeString(
+                directory.resolve("malformed"), LINE.formatted("MsgHeartbeat", 1) + last.replace("RECORD", violation));
+
+        assertThat(run("check", trace.toString())).isEqualTo(1);
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains(trace + ": line 2: malformed JSON");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        "term"    | "trem"                              | unknown field "trem"
+        "term"    | "term":"6","term"                   | duplicate JSON key $.message.term
+        "time"    | "when"                              | missing field "time"
+        "bytes":9 | "group":[]                          | invalid "group": expected a string or a number
+        "bytes":9 | "group":"1","from":11,"to":"c"      | write "b" for the decimal ID 11
+        }}        | }} x                                | unexpected text after the first value
+        """)
+    void shouldNameReasonWhenLineIsInvalid(String valid, String invalid, String reason) throws IOException {
+        String line = LINE.formatted("MsgHeartbeat", 1);
+        Path trace = Files.writeString(directory.resolve("invalid"), line + "\n" + line.replace(valid, invalid));
+
+        assertThat(run("check", trace.toString())).isEqualTo(1);
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains(trace + ": line 3: ", reason);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-16", "UTF-16LE"})
+    void shouldNameEncodingWhenTraceIsNotUtf8(Charset charset) throws IOException {
+        Path trace = Files.writeString(directory.resolve("wide"), LINE.formatted("MsgHeartbeat", 1), charset);
+
+        assertThat(run("check", trace.toString())).isEqualTo(1);
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains(trace + ": line 1: ", "in UTF-8");
     }
 
     private static String inGroup(long group, long leader) {

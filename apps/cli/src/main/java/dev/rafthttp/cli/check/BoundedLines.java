@@ -21,6 +21,7 @@ public final class BoundedLines extends FilterInputStream {
     private final long maxBytes;
     private long line = 1;
     private long cost;
+    private byte last;
 
     /** Allows each line half of the heap. */
     public BoundedLines(InputStream in) {
@@ -33,6 +34,11 @@ public final class BoundedLines extends FilterInputStream {
         this.maxBytes = maxBytes;
     }
 
+    /** Returns whether the bytes that were read so far end with a line terminator. */
+    boolean endsWithNewline() {
+        return last == '\n' || last == '\r';
+    }
+
     @Override
     public int read() throws IOException {
         byte[] one = new byte[1];
@@ -43,7 +49,8 @@ public final class BoundedLines extends FilterInputStream {
     public int read(byte[] target, int offset, int length) throws IOException {
         int read = in.read(target, offset, length);
         for (int i = offset; i < offset + read; i++) {
-            switch (target[i]) {
+            last = target[i];
+            switch (last) {
                 case '\n' -> {
                     line++;
                     cost = 0;

@@ -21,6 +21,8 @@ import java.util.Set;
  * classes and website.
  */
 public final class StrictJson {
+    private static final String TRAILING_TEXT = "malformed JSON: unexpected text after the first value";
+
     private StrictJson() {}
 
     /**
@@ -37,17 +39,28 @@ public final class StrictJson {
             throw new IllegalArgumentException("malformed JSON: invalid UTF-8", e);
         }
         JsonReader reader = strict(text);
-        JsonElement value;
+        boolean hasValue = false;
         try {
-            value = JsonParser.parseReader(reader);
+            JsonElement value = JsonParser.parseReader(reader);
+            hasValue = !text.isBlank();
             if (reader.peek() == JsonToken.END_DOCUMENT) {
                 checkDuplicateKeys(strict(text));
                 return value;
             }
         } catch (IOException | JsonParseException | IllegalStateException e) {
-            throw new IllegalArgumentException("malformed JSON near " + reader.getPath(), e);
+            throw new IllegalArgumentException(hasValue ? TRAILING_TEXT : "malformed JSON near " + reader.getPath(), e);
         }
-        throw new IllegalArgumentException("malformed JSON: unexpected text after the first value");
+        throw new IllegalArgumentException(TRAILING_TEXT);
+    }
+
+    /** Returns whether the text begins with a whole value, whatever follows it. */
+    public static boolean startsWithValue(String text) {
+        try {
+            strict(text).skipValue();
+            return true;
+        } catch (IOException incomplete) {
+            return false;
+        }
     }
 
     private static JsonReader strict(String text) {
