@@ -146,7 +146,8 @@ class CheckCommandTest {
 
     @Test
     void shouldSkipBlankLinesAndByteOrderMark() throws IOException {
-        String text = "\uFEFF" + LINE.formatted("MsgHeartbeat", 1) + "\n \t\n" + LINE.formatted("MsgHeartbeat", 2) + "\n";
+        String text =
+                "\uFEFF" + LINE.formatted("MsgHeartbeat", 1) + "\n \t\n" + LINE.formatted("MsgHeartbeat", 2) + "\n";
         Path trace = Files.writeString(directory.resolve("edited"), text.replace("\n", "\r\n"));
 
         assertThat(run("check", trace.toString())).isEqualTo(3);
@@ -205,6 +206,15 @@ class CheckCommandTest {
 
         assertThat(out.toString(StandardCharsets.UTF_8).replaceAll(" +", " "))
                 .contains("in group 8, term 5 has two leaders, 2 and 1", "safety violations: 1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "\n", "{\"missed\":7}\n", "{\"time\":"})
+    void shouldExitWithStatusFourWhenTraceHasNoMessage(String content) throws IOException {
+        Path trace = Files.writeString(directory.resolve("empty"), content);
+
+        assertThat(run("check", trace.toString())).isEqualTo(4);
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("no checkable messages found (0 read)");
     }
 
     @Test

@@ -148,7 +148,7 @@ public final class RaftCluster extends RaftNetwork implements AutoCloseable {
     }
 
     /**
-     * Stops the sidecars. Does nothing if they have been stopped.
+     * Stops the sidecars. Does nothing if they have been stopped. Logs a warning if no message was checked.
      *
      * @throws AssertionError on a safety violation that the nemesis has not reported
      */
@@ -158,6 +158,7 @@ public final class RaftCluster extends RaftNetwork implements AutoCloseable {
             isClosed = true;
             try (sidecars) {
                 requirePass(sidecars.finish());
+                missingEvidence(safety()).ifPresent(reason -> LOG.warn("safety of the {} was {}", this, reason));
             }
         }
     }

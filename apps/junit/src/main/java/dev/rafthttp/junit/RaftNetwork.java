@@ -158,6 +158,12 @@ public abstract sealed class RaftNetwork permits RaftCluster, RaftRelay {
         nemesis().ignore(property);
     }
 
+    /** Returns why the absence of violations proves nothing, or empty if a message was checked. */
+    static Optional<String> missingEvidence(SafetyReport safety) {
+        String reason = safety.messages() == 0 ? "no message was observed" : "cannot interpret the members' messages";
+        return safety.isInconclusive() ? Optional.of("not checked: " + reason) : Optional.empty();
+    }
+
     static String requirePass(Verdict verdict) {
         if (verdict.outcome() != Verdict.Outcome.PASSED) {
             throw new AssertionError(verdict.report());

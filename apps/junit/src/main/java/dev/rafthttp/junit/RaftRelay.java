@@ -188,9 +188,7 @@ public final class RaftRelay extends RaftNetwork implements BeforeAllCallback, A
     public void afterEach(ExtensionContext context) {
         heal();
         SafetyReport safety = safety();
-        if (safety.isInconclusive()) {
-            context.publishReportEntry("rafthttp.safety", "not checked: cannot interpret the members' messages");
-        }
+        missingEvidence(safety).ifPresent(reason -> context.publishReportEntry("rafthttp.safety", reason));
         Set<SafetyProperty> ignored = nemesis().ignored();
         long newViolations = 0;
         for (SafetyProperty property : SafetyProperty.values()) {

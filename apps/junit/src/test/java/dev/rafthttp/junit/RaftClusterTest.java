@@ -13,6 +13,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.safety.SafetyProperty;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.testkit.ExpectedErrors;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.RawConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,6 +32,15 @@ class RaftClusterTest {
     @AfterEach
     void close() {
         cluster.close();
+    }
+
+    @Test
+    void shouldWarnWithoutFailingWhenNoMessageWasObserved() {
+        try (LogLines log = LogLines.of(RaftCluster.class)) {
+            RaftCluster.start("a", "b").close();
+
+            assertThat(log.warnings()).anyMatch(line -> line.endsWith("not checked: no message was observed"));
+        }
     }
 
     @Test

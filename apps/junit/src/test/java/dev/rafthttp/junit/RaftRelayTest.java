@@ -25,6 +25,7 @@ import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.Stubs;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -203,6 +204,26 @@ class RaftRelayTest {
                 .hasMessageContaining("Reproduce the faults with -Drafthttp.seed=1")
                 .hasMessageFindingMatch("(?s)Recent messages:.* MsgVoteResp +term " + term);
         RELAY.afterEach(context(null));
+    }
+
+    @Test
+    void shouldReportWithoutFailingWhenNoMessageWasObserved() {
+        List<Object> published = new ArrayList<>();
+        ExtensionContext context = Stubs.of(ExtensionContext.class, (method, args) -> {
+            if (method.equals("publishReportEntry")) {
+                published.add(args[args.length - 1]);
+            }
+            return Optional.empty();
+        });
+        RaftRelay relay = RaftRelay.between("a", "b");
+        relay.beforeAll(context);
+        try {
+            relay.afterEach(context);
+        } finally {
+            relay.afterAll(context);
+        }
+
+        assertThat(published).singleElement().asString().contains("not checked: no message was observed");
     }
 
     @Test

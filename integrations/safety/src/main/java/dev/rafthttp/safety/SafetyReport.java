@@ -15,10 +15,10 @@ import java.util.List;
  */
 public record SafetyReport(long messages, long checked, long skipped, long count, List<SafetyViolation> violations) {
     /**
-     * Returns whether messages were observed but none could be checked, for example because they only wrap the messages
-     * of another protocol. In that case, the absence of violations proves nothing.
+     * Returns whether no message was checked, because there was none, or because they only wrap the messages of another
+     * protocol. In that case, the absence of violations proves nothing.
      */
     public boolean isInconclusive() {
-        return messages > 0 && checked == 0;
+        return checked == 0;
     }
 }

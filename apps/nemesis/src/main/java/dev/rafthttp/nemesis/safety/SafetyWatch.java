@@ -181,9 +181,10 @@ public final class SafetyWatch {
                 "rafthttp_safety_violations_total",
                 "Number of Raft safety violations detected",
                 counter -> {
-                    // Omit the counter if no message could be checked, because a value of zero would wrongly suggest
-                    // that the cluster is safe.
-                    if (!checker.report().isInconclusive()) {
+                    // Omit the counter if the messages cannot be checked, because a value of zero would wrongly suggest
+                    // that the cluster is safe. Before the first one, an alert needs the zero to detect an increase.
+                    SafetyReport report = checker.report();
+                    if (report.messages() == 0 || !report.isInconclusive()) {
                         Stream.of(SafetyProperty.values())
                                 .filter(property -> !property.needsHistory() || history.isPresent())
                                 .forEach(property -> counter.add(count(property), property.label()));
