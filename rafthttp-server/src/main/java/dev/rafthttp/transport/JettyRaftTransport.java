@@ -169,8 +169,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
      * Builder#sslContext} and client certificates, the connector must use the same context. Over HTTP/2, closing a
      * stream resets only that stream.
      *
-     * <p>In Jetty 12.1, a malformed request can corrupt the input of another connection. Only the transport's own
-     * server is protected from this bug, so use {@link Builder#listen} if untrusted clients can reach the port.
+     * <p>In Jetty 12.1, a malformed request can corrupt the input of another connection. To prevent that, the
+     * server's error handler is wrapped when its connectors start; its responses do not change. That is impossible on a
+     * connector that is already running, so a warning is logged instead.
      *
      * @param context a context at the root path. The server's idle timeout must exceed {@link Builder#streamTimeout},
      *     and filters on these paths must support asynchronous requests

@@ -10,6 +10,7 @@ import dev.rafthttp.internal.callback.CallbackChain;
 import dev.rafthttp.internal.callback.ExecutorHandoff;
 import dev.rafthttp.internal.client.PeerControl;
 import dev.rafthttp.internal.client.PeerManager;
+import dev.rafthttp.internal.http.GuardInstaller;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.jetty.TransportRuntime;
@@ -161,11 +162,18 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
             throw new IllegalStateException("cannot enforce connection limits in the application's server;"
                     + " set limits on its connectors instead");
         }
+        MemberId member = runtime.environment().config().memberId();
         LOG.warn(
                 "mounted member {} on the application's server; that server must enforce connection limits"
-                        + " and header timeouts, and should admit only trusted clients, because in Jetty 12.1 a"
-                        + " malformed request can corrupt the input of another connection",
-                runtime.environment().config().memberId());
+                        + " and header timeouts",
+                member);
+        GuardInstaller.protectServerOf(
+                context,
+                () -> LOG.warn(
+                        "cannot protect the application's server of member {}; it should admit only trusted clients,"
+                                + " because in Jetty 12.1 a malformed request can corrupt the input of another"
+                                + " connection. Call mountOn and set the error handler before the server starts",
+                        member));
         servlets.addRaftPathsTo(context);
         isMounted = true;
         usage.onMount(Dialect.PUSH);

@@ -2,7 +2,9 @@ package dev.rafthttp.internal.http;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.Request;
@@ -10,6 +12,7 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.component.LifeCycle;
 
 /**
  * An error handler that prevents a malformed request from corrupting the input of other connections. Thread-safe.
@@ -38,32 +41,52 @@ final class MalformedRequestGuard implements Request.Handler {
         this.errors = errors;
     }
 
-    /**
-     * Installs the guard on a connector that is about to start. Must be called for every connector of the server; they
-     * may share an HTTP configuration.
-     */
+    /** Installs the guard on a connector that is about to start. A server's connectors may share a configuration. */
     static synchronized void addTo(Connector connector) {
-        HttpConfiguration.ConnectionFactory factory =
-                connector.getConnectionFactory(HttpConfiguration.ConnectionFactory.class);
-        if (factory == null) {
-            return;
-        }
-        HttpConfiguration http = factory.getHttpConfiguration();
-        if (!http.getCustomizers().contains(MARK_PARSED)) {
+        configurations(connector).filter(http -> !marksRequests(http)).forEach(http -> {
             List<HttpConfiguration.Customizer> customizers = new ArrayList<>(http.getCustomizers());
             // Add this customizer first, because the other customizers may reject the request.
             customizers.add(0, MARK_PARSED);
             http.setCustomizers(customizers);
-        }
+        });
         Server server = connector.getServer();
-        if (!(server.getErrorHandler() instanceof MalformedRequestGuard)) {
-            server.setErrorHandler(new MalformedRequestGuard(server.getErrorHandler()));
+        Request.Handler errors = server.getErrorHandler();
+        if (!(errors instanceof MalformedRequestGuard)) {
+            boolean isManaged = server.isManaged(errors);
+            server.setErrorHandler(new MalformedRequestGuard(errors));
+            if (isManaged && errors instanceof LifeCycle replaced) {
+                // The server has stopped the handler, which is still in use.
+                server.addManaged(replaced);
+            }
         }
+    }
+
+    static boolean protects(Connector connector) {
+        return connector.getServer().getErrorHandler() instanceof MalformedRequestGuard
+                && configurations(connector).allMatch(MalformedRequestGuard::marksRequests);
+    }
+
+    private static Stream<HttpConfiguration> configurations(Connector connector) {
+        return connector.getConnectionFactories().stream()
+                .filter(HttpConfiguration.ConnectionFactory.class::isInstance)
+                .map(factory -> ((HttpConfiguration.ConnectionFactory) factory).getHttpConfiguration());
+    }
+
+    private static boolean marksRequests(HttpConfiguration http) {
+        return http.getCustomizers().contains(MARK_PARSED);
+    }
+
+    /** A parse error makes an HTTP/1 connection non-persistent. HTTP/2 has no such bug, and must keep its streams. */
+    private static boolean isMalformed(Request request) {
+        ConnectionMetaData connection = request.getConnectionMetaData();
+        return request.getAttribute(PARSED) == null
+                && !connection.isPersistent()
+                && marksRequests(connection.getHttpConfiguration());
     }
 
     @Override
     public boolean handle(Request request, Response response, Callback exchange) throws Exception {
-        if (request.getAttribute(PARSED) != null) {
+        if (!isMalformed(request)) {
             return errors.handle(request, response, exchange);
         }
         EndPoint endPoint = request.getConnectionMetaData().getConnection().getEndPoint();

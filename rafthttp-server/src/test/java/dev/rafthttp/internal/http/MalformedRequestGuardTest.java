@@ -3,14 +3,12 @@ package dev.rafthttp.internal.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.ArrayByteBufferPool;
@@ -18,7 +16,6 @@ import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.Server;
-import org.eclipse.jetty.util.thread.ExecutionStrategy;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -33,30 +30,6 @@ class MalformedRequestGuardTest {
     private final Server server = new Server(responders, null, buffers);
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
     private FairConnector connector;
-
-    /** Pauses the submitting thread to simulate preemption. */
-    private static final class PausingPool extends FallbackPool {
-        final AtomicBoolean pausesNext = new AtomicBoolean();
-        final CompletableFuture<Void> resumed = new CompletableFuture<>();
-
-        PausingPool() {
-            super("responders");
-        }
-
-        @Override
-        public boolean tryExecute(Runnable task) {
-            if (task instanceof ExecutionStrategy) {
-                // Keep the selector on its thread, so that only the submitter of the error response is paused.
-                return false;
-            }
-            boolean pauses = pausesNext.getAndSet(false);
-            execute(task);
-            if (pauses) {
-                resumed.join();
-            }
-            return true;
-        }
-    }
 
     @BeforeEach
     void start() throws Exception {

@@ -152,6 +152,16 @@ class MountedIT {
     }
 
     @Test
+    void shouldKeepHttp2ConnectionWhenRequestIsMalformed() throws Exception {
+        Session session = connectByHttp2(Dialect.PUSH);
+
+        assertThat(new Exchange(session, "GET", "/a/%2e%2e/b", "cafe").status()).isEqualTo(400);
+
+        assertThat(new Exchange(session, "GET", "/raft/probing", "cafe").status())
+                .isEqualTo(200);
+    }
+
+    @Test
     void shouldKeepHttp2ConnectionWhenPullStreamCloses() throws Exception {
         Session session = connectByHttp2(Dialect.ETCD);
         Exchange pull = new Exchange(session, "GET", Protocol.pullPath(StreamType.MESSAGE, PEER), "cafe");

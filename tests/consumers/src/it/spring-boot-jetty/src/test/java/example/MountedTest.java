@@ -3,6 +3,7 @@ package example;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
@@ -15,6 +16,7 @@ import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.net.Socket;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -29,6 +31,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.boot.jetty.JettyWebServer;
+import org.springframework.boot.web.server.context.WebServerApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
@@ -107,6 +111,26 @@ class MountedTest {
         assertEquals(vote, context.getBean(RaftNode.class).received.get(60, SECONDS).message());
         assertEquals("the application's own", get("/version"));
         context.close();
+    }
+
+    @Test
+    void shouldGuardTheServerAndKeepItsErrorResponses() throws Exception {
+        JettyWebServer web = (JettyWebServer) ((WebServerApplicationContext) context).getWebServer();
+        assertEquals("MalformedRequestGuard", web.getServer().getErrorHandler().getClass().getSimpleName());
+
+        String malformed = exchange("GET / HTTP/1.1\r\nHost: localhost\r\nContent-Length: none\r\n\r\n");
+        String afterMissing = exchange("GET /missing HTTP/1.1\r\nHost: localhost\r\n\r\n"
+                + "GET /version HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
+
+        assertTrue(malformed.startsWith("HTTP/1.1 400"), malformed);
+        assertTrue(afterMissing.matches("(?s)HTTP/1.1 404.*\"status\":404.*HTTP/1.1 200.*"), afterMissing);
+    }
+
+    private String exchange(String requests) throws IOException {
+        try (Socket socket = new Socket("127.0.0.1", URI.create(url).getPort())) {
+            socket.getOutputStream().write(requests.getBytes(UTF_8));
+            return new String(socket.getInputStream().readAllBytes(), UTF_8);
+        }
     }
 
     @Test
