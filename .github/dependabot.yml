@@ -77,6 +77,7 @@ updates:
   # Omits clients/python/pyproject.toml, which states the minimums for the client's users.
   - package-ecosystem: pip
     directories:
+      - /.ci/linters
       - /clients/python/tests
       - /tests/system/src/test/api-clients
     schedule:
@@ -86,7 +87,9 @@ updates:
         patterns: ["*"]
 
   - package-ecosystem: npm
-    directory: /tests/system/src/test/api-clients
+    directories:
+      - /.ci/linters
+      - /tests/system/src/test/api-clients
     schedule:
       interval: monthly
     groups:

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 record VirtualEnvironment(Path directory) {
     static final Path CLIENT = Checkout.resolve("clients/python");
 
-    /** Installs the client and further packages from the wheels that {@code .ci/install nodes} has downloaded. */
+    /** Installs the client and further packages from the wheels that {@code .ci/install} has downloaded. */
     static VirtualEnvironment create(Path directory, String... packages) {
         Command.of(Command.find("python3"), "-m", "venv", directory).check();
         VirtualEnvironment environment = new VirtualEnvironment(directory);
