@@ -20,9 +20,7 @@ class GoRaftIT extends RaftStoreChecks {
 
     @Override
     Path build(Path programs) throws Exception {
-        Path program = programs.resolve("etcd-raft");
-        Toolchains.go(MODULE, "build", "-o", program.toString(), ".").check();
-        return program;
+        return ExampleStore.ETCD_RAFT.build(programs);
     }
 
     @Test

@@ -3,7 +3,7 @@ package dev.rafthttp.system.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.testkit.Toolchains;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,10 +28,8 @@ class HashicorpRaftIT {
         members.forEach(RaftMember::close);
     }
 
-    private Path build() {
-        Path program = directory.toAbsolutePath().resolve("hashicorp");
-        Toolchains.go("examples/hashicorp-raft", "build", "-o", program, ".").check();
-        return program;
+    private Path build() throws IOException {
+        return ExampleStore.HASHICORP_RAFT.build(directory);
     }
 
     @Test

@@ -2,8 +2,6 @@ package dev.rafthttp.system.clients;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
 
-import dev.rafthttp.kvstore.node.StoreMain;
-import dev.rafthttp.testkit.Jvm;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,10 +25,6 @@ class MicroRaftRestartsIT {
 
     @Test
     void shouldCauseNoAlarmUnderNemesis(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {
-        // A killed JVM leaves SQLite's native library in its temporary directory.
-        List<String> options = List.of("-Djava.io.tmpdir=" + directory.toAbsolutePath());
-        Path program = Jvm.script(directory.resolve("microraft"), Jvm.main(options, StoreMain.class, List.of()));
-
-        StoreCluster.runNemesis(program, directory, members);
+        StoreCluster.runNemesis(ExampleStore.MICRORAFT.build(directory), directory, members);
     }
 }

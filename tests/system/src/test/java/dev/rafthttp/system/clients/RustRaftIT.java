@@ -17,8 +17,7 @@ class RustRaftIT extends RaftStoreChecks {
 
     @Override
     Path build(Path programs) throws Exception {
-        Toolchains.cargo(CRATE, programs, "build").check();
-        return programs.resolve("debug/raft-rs-store");
+        return ExampleStore.RAFT_RS.build(programs);
     }
 
     /** These test the log format, which examples/openraft shares. */

@@ -9,7 +9,6 @@ import com.google.gson.reflect.TypeToken;
 import dev.rafthttp.system.Loopback;
 import dev.rafthttp.testkit.AcknowledgedWrites;
 import dev.rafthttp.testkit.Soak;
-import dev.rafthttp.testkit.Toolchains;
 import dev.rafthttp.testkit.WriteLoad;
 import java.io.IOException;
 import java.net.URI;
@@ -63,8 +62,7 @@ class ShardedStoreIT {
 
     @BeforeEach
     void prepare() throws IOException {
-        program = directory.resolve("sharded").toAbsolutePath();
-        Toolchains.go("examples/etcd-raft", "build", "-o", program, "./sharded").check();
+        program = ExampleStore.SHARDED.build(directory);
         network = new Loopback();
         for (String id : List.of("a", "b", "c")) {
             members.add(new RaftMember(
