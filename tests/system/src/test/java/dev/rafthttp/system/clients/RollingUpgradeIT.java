@@ -16,7 +16,8 @@ import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.session.Member;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.testkit.AcknowledgedWrites;
-import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.testkit.NodeSocket;
 import dev.rafthttp.testkit.Toolchains;
 import dev.rafthttp.testkit.WriteLoad;
@@ -24,16 +25,15 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
@@ -44,13 +44,12 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Upgrades members one at a time from a baseline build to this build. The {@code upgrade.baseline} property must point
- * to a checkout with a built distribution.
+ * Upgrades members one at a time from the baseline to this build, and runs the baseline's nodes behind this build's
+ * sidecars. The {@code upgrade.baseline} property must name the directory that {@code .ci/build-baseline} prints.
  */
 @Tag("upgrade")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class RollingUpgradeIT {
-    private static final String EXAMPLE = "examples/etcd-raft";
     private static final int GROUPS = 8;
     private static final int WRITES_PER_PHASE = 30;
 
@@ -82,9 +81,8 @@ class RollingUpgradeIT {
     /** Upgrades the nodes and sidecars of an examples/etcd-raft/sharded cluster under write load. */
     @Test
     void shouldKeepWritesDuringRollingUpgrade() throws IOException {
-        Path oldNode = buildOldNode();
-        Path newNode = directory.resolve("new-node");
-        Toolchains.go(EXAMPLE, "build", "-o", newNode, "./sharded").check();
+        Path oldNode = buildOldGoNode("./sharded");
+        Path newNode = ExampleStore.SHARDED.build(directory);
         for (String id : List.of("a", "b", "c")) {
             addMember(id);
         }
@@ -121,6 +119,45 @@ class RollingUpgradeIT {
                 GROUPS,
                 writes.missingFrom(stored).size());
         assertThat(writes.missingFrom(stored)).isEmpty();
+    }
+
+    @Test
+    void shouldServeGoClientOfBaseline() throws IOException {
+        catchUpBehindNewSidecars(buildOldGoNode("."), 1_400);
+    }
+
+    @Test
+    void shouldServeJavaClientOfBaseline() throws IOException {
+        catchUpBehindNewSidecars(buildOldJavaNode(), 5_600);
+    }
+
+    /** Two nodes elect a leader and commit so many writes that the third one, which starts later, needs a snapshot. */
+    private void catchUpBehindNewSidecars(Path oldNode, int writesToForceSnapshot) throws IOException {
+        for (String id : List.of("a", "b", "c")) {
+            addMember(id).startSidecar(SIDECAR_OPTIONS);
+        }
+        List<RaftMember> majority = members.subList(0, 2);
+        for (RaftMember member : majority) {
+            member.startNode(oldNode, StoreCluster.urls(members));
+        }
+        try (WriteLoad load = WriteLoad.start(
+                Collections.nCopies(16, majority).stream()
+                        .flatMap(List::stream)
+                        .map(this::client)
+                        .toList(),
+                Duration.ZERO)) {
+            load.awaitMore(writesToForceSnapshot, RaftMember.TIMEOUT);
+        }
+        RaftMember late = members.get(2);
+
+        late.startNode(oldNode, StoreCluster.urls(members));
+
+        for (String key : writes.missingFrom(Map.of())) {
+            assertThat(late.requestUntilOk("GET", "/kv/" + key, "")).isEqualTo(key.replace("key", "value"));
+        }
+        eventually("a snapshot at " + late)
+                .untilAsserted(() -> assertThat(late.curl("/metrics").check())
+                        .containsPattern("(?m)^etcd_network_snapshot_receive_success\\S* [1-9]"));
     }
 
     /**
@@ -195,26 +232,27 @@ class RollingUpgradeIT {
         return node;
     }
 
-    /** Builds the baseline's store with the current log format, because the example cannot read earlier formats. */
-    private Path buildOldNode() throws IOException {
-        // The example has another name in baselines from before the first release.
-        Path module = baseline().resolve(Files.exists(baseline().resolve(EXAMPLE)) ? EXAMPLE : "examples/go-raft");
-        Map<String, String> sources = Stream.of("internal/wal/wal.go", "internal/wal/record.go")
-                .collect(Collectors.toMap(
-                        file -> file,
-                        file -> Checkout.resolve(EXAMPLE).resolve(file).toString()));
-        Path overlay =
-                Files.writeString(directory.resolve("overlay.json"), new Gson().toJson(Map.of("Replace", sources)));
+    private Path buildOldGoNode(String main) {
         Path program = directory.resolve("old-node");
-        Toolchains.go(module.toString(), "build", "-overlay", overlay, "-o", program, "./sharded")
+        Toolchains.go(baseline().resolve("examples/etcd-raft").toString(), "build", "-o", program, main)
                 .check();
         return program;
     }
 
+    private Path buildOldJavaNode() throws IOException {
+        Path target = baseline().resolve("examples/microraft/target");
+        String classPath = directory + ":" + target.resolve("classes") + ":" + target.resolve("lib") + "/*";
+        String main = "dev.rafthttp.kvstore.node.StoreMain";
+        Path source = baseline().resolve("tests/system/src/test/java/" + main.replace('.', '/') + ".java");
+        Command.of(Jvm.JAVA.resolveSibling("javac"), "-proc:none", "-cp", classPath, "-d", directory, source)
+                .check();
+        return Jvm.script(
+                directory.resolve("old-node"),
+                Command.of(Jvm.JAVA, "-Djava.io.tmpdir=" + directory, "-cp", classPath, main));
+    }
+
     private void startNode(RaftMember member, Path program) throws IOException {
-        String urls =
-                members.stream().map(each -> each.id() + "=" + each.peers()).collect(Collectors.joining(","));
-        member.startNode(program, urls, "--groups=" + GROUPS, "--election-timeout=5s");
+        member.startNode(program, StoreCluster.urls(members), "--groups=" + GROUPS, "--election-timeout=5s");
     }
 
     private WriteLoad.Client client(RaftMember member) {
