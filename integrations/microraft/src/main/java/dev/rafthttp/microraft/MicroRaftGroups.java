@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>{@code
  * MicroRaftGroups groups = MicroRaftGroups.builder(cluster, local, members).build(operations);
  * groups.start();
- * RaftNode node = groups.add(7, RaftNode.newBuilder()
+ * RaftNode node = groups.add(7, ReplicaStorage.durable(store, restoredState), raft -> raft
  *         .setLocalEndpoint(local).setInitialGroupMembers(replicas).setStateMachine(stateMachine)).join();
  * }</pre>
  *
@@ -165,22 +165,28 @@ public final class MicroRaftGroups implements AutoCloseable {
      * votes and its log. If this method itself throws, it has changed nothing, so an unknown group remains unknown.
      *
      * @param group the unsigned, nonzero group ID
-     * @param node a builder with the state machine and either the endpoints or the restored state. This method sets the
-     *     group ID, transport, executor and model factory
+     * @param storage where the replica keeps its term, its vote and its log
+     * @param options sets the state machine, the local endpoint and the initial members, and may configure the node. A
+     *     restored state overrides the initial members. This method sets the group ID, transport, executor and model
+     *     factory
      * @return a future that completes on the node's thread once the node has started
-     * @throws IllegalArgumentException if the group is 0, or the local endpoint belongs to another member
-     * @throws IllegalStateException if the group already has a running replica, or the member is closed
+     * @throws IllegalArgumentException if the group is 0, the local endpoint belongs to another member, the restored
+     *     state is another replica's, or the options set a store or a restored state
+     * @throws IllegalStateException if the group already has a running replica, the member is closed, or a replica has
+     *     already started with this durable storage
      */
-    public synchronized CompletableFuture<RaftNode> add(long group, RaftNodeBuilder node) {
+    public synchronized CompletableFuture<RaftNode> add(
+            long group, ReplicaStorage storage, Consumer<RaftNodeBuilder> options) {
         if (group == Envelope.NO_GROUP) {
             throw new IllegalArgumentException("group ID 0 is reserved for ungrouped messages");
         }
         checkCanAdd(group);
         ScheduledExecutorService thread = nodeThreads.get(Math.floorMod(Long.hashCode(group), nodeThreads.size()));
-        GroupReplica replica = new GroupReplica(host, group, node, thread);
+        GroupReplica replica = new GroupReplica(host, group, storage.newNode(options), thread);
         synchronized (lifecycle) {
             checkCanAdd(group);
             replicas.put(group, replica);
+            storage.markUsed();
             return replica.start(() -> onTerminated(group, replica));
         }
     }
@@ -428,9 +434,11 @@ public final class MicroRaftGroups implements AutoCloseable {
          *
          * @param operations the codec for the operations and snapshot chunks of all groups
          * @throws IllegalArgumentException if an option is invalid, or an endpoint has no URL and there is no sidecar
+         * @throws IllegalStateException if MicroRaft is older than 0.9
          * @throws java.io.UncheckedIOException if the upload directory cannot be created
          */
         public MicroRaftGroups build(OperationCodec operations) {
+            MicroRaftVersion.check();
             MicroRaftGroups groups = new MicroRaftGroups(this, operations);
             try {
                 members.stream().filter(member -> !member.urls().isEmpty()).forEach(groups::addPeer);

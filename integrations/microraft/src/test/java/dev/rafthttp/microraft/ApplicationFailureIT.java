@@ -31,6 +31,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -78,12 +79,12 @@ class ApplicationFailureIT {
                 .map(local -> MicroRaftGroups.builder(CLUSTER, local, all)
                         .memberOfReplica(
                                 id -> id == local.id().value() ? local.id() : enter("memberOf", new MemberId(id)))
-                        .unknownGroups(
-                                (groups, envelope) -> enter("handle", groups).add(7, node(local, all)))
+                        .unknownGroups((groups, envelope) ->
+                                enter("handle", groups).add(7, ReplicaStorage.inMemory(), node(local, all)))
                         .build(new FaultyCodec()))
                 .toList();
         running.addAll(members);
-        members.get(0).add(7, node(one, all));
+        members.get(0).add(7, ReplicaStorage.inMemory(), node(one, all));
         members.subList(0, 2).forEach(MicroRaftGroups::start);
         for (int i = 0; i < 30; i++) {
             await().ignoreExceptions()
@@ -123,7 +124,7 @@ class ApplicationFailureIT {
                         enter("close", this);
                     }
                 })
-                .build(new NoOpStateMachine(), OperationCodec.strings());
+                .build(new NoOpStateMachine(), OperationCodec.strings(), ReplicaStorage.inMemory());
         running.add(member);
         member.start();
 
@@ -161,7 +162,8 @@ class ApplicationFailureIT {
                 .raft(raft -> enter("raft", raft))
                 .link(callback -> Stubs.of(PeerLink.class, (method, arguments) -> isClosed.getAndSet(true)));
 
-        assertThatThrownBy(() -> builder.build(new NoOpStateMachine(), OperationCodec.strings()))
+        assertThatThrownBy(() ->
+                        builder.build(new NoOpStateMachine(), OperationCodec.strings(), ReplicaStorage.inMemory()))
                 .isInstanceOf(SQLException.class);
 
         assertThat(isClosed).isTrue();
@@ -187,7 +189,7 @@ class ApplicationFailureIT {
         FailingStore store = new FailingStore();
         store.fail();
         for (long group : List.of(7L, 8L)) {
-            assertThat(groups.add(group, node(one, List.of(one)).setStore(store)))
+            assertThat(groups.add(group, ReplicaStorage.durable(store, Optional.empty()), node(one, List.of(one))))
                     .failsWithin(Timeouts.LONG);
         }
 
@@ -269,11 +271,12 @@ class ApplicationFailureIT {
         running.addAll(List.of(member, groups));
         member.start();
         groups.start();
-        RaftNode replica =
-                groups.add(7, node(two, List.of(two)).setStore(ofGroup)).join();
+        RaftNode replica = groups.add(7, ReplicaStorage.durable(ofGroup, Optional.empty()), node(two, List.of(two)))
+                .join();
         member.node().replicate(BlockingStore.BLOCKS);
         replica.replicate(BlockingStore.BLOCKS);
-        CompletableFuture<Void> added = inThread(() -> groups.add(8, node(one, List.of(one))));
+        CompletableFuture<Void> added =
+                inThread(() -> groups.add(8, ReplicaStorage.inMemory(), node(one, List.of(one))));
         assertThat(CompletableFuture.allOf(ofMember.blocked, ofGroup.blocked, inPlacement))
                 .succeedsWithin(Timeouts.LONG);
 
@@ -307,15 +310,14 @@ class ApplicationFailureIT {
 
     private static MicroRaftMember member(
             MemberEndpoint local, RaftStore store, Consumer<MicroRaftMember.Builder> options) {
-        MicroRaftMember.Builder builder =
-                MicroRaftMember.builder(CLUSTER, local, List.of(local)).raft(raft -> raft.setStore(store));
+        MicroRaftMember.Builder builder = MicroRaftMember.builder(CLUSTER, local, List.of(local));
         options.accept(builder);
-        return builder.build(new NoOpStateMachine(), OperationCodec.strings());
+        return builder.build(
+                new NoOpStateMachine(), OperationCodec.strings(), ReplicaStorage.durable(store, Optional.empty()));
     }
 
-    private static RaftNodeBuilder node(MemberEndpoint local, List<MemberEndpoint> members) {
-        return RaftNode.newBuilder()
-                .setConfig(CONFIG)
+    private static Consumer<RaftNodeBuilder> node(MemberEndpoint local, List<MemberEndpoint> members) {
+        return raft -> raft.setConfig(CONFIG)
                 .setLocalEndpoint(local)
                 .setInitialGroupMembers(new ArrayList<>(members))
                 .setStateMachine(new NoOpStateMachine());

@@ -115,9 +115,11 @@ class MicroRaftGroupsIT {
     @ExpectedErrors("is terminating after a fatal failure")
     void shouldEndAndReportOnlyOneGroupWhenItsStoreFails() {
         FailingStore store = new FailingStore();
-        member(1).add(7, node(7, 1, 1, 2, 3).setStore(store)).join();
-        member(2).add(7, node(7, 2, 1, 2, 3)).join();
-        member(3).add(7, node(7, 3, 1, 2, 3)).join();
+        member(1)
+                .add(7, ReplicaStorage.durable(store, Optional.empty()), node(7, 1, 1, 2, 3))
+                .join();
+        member(2).add(7, ReplicaStorage.inMemory(), node(7, 2, 1, 2, 3)).join();
+        member(3).add(7, ReplicaStorage.inMemory(), node(7, 3, 1, 2, 3)).join();
         // Groups 7 and 9 share a thread.
         createGroup(9, 1, 2, 3);
 
@@ -146,7 +148,7 @@ class MicroRaftGroupsIT {
             store.fail();
         }
         CompletableFuture<RaftNode> started =
-                member(1).add(7, node(7, 1, 1, 2, 3).setStore(store));
+                member(1).add(7, ReplicaStorage.durable(store, Optional.empty()), node(7, 1, 1, 2, 3));
         assertThat(started.handle((node, failure) -> failure != null).join()).isEqualTo(failsToStart);
         store.fail();
         eventually().until(() -> {
@@ -177,7 +179,9 @@ class MicroRaftGroupsIT {
     @ExpectedErrors("is terminating after a fatal failure")
     void shouldReplaceFailedReplicaWhenItIsAddedAgain() {
         FailingStore store = new FailingStore();
-        RaftNode failed = member(1).add(7, node(7, 1, 1).setStore(store)).join();
+        RaftNode failed = member(1)
+                .add(7, ReplicaStorage.durable(store, Optional.empty()), node(7, 1, 1))
+                .join();
         store.fail();
         failed.replicate("fails");
         eventually().until(() -> !failures.isEmpty());
@@ -247,7 +251,9 @@ class MicroRaftGroupsIT {
         }
         unknownGroups = (groups, envelope) -> {
             groups.add(
-                    envelope.group(), node(envelope.group(), envelope.message().getTo(), 0x11, 0x12));
+                    envelope.group(),
+                    ReplicaStorage.inMemory(),
+                    node(envelope.group(), envelope.message().getTo(), 0x11, 0x12));
         };
 
         change(1, 0x13, ADD_LEARNER);
@@ -269,7 +275,9 @@ class MicroRaftGroupsIT {
         member(leader).remove(1).join();
 
         long successor = leader + 0x10;
-        member(successor).add(1, node(1, successor, 0x11, 0x12, 0x13)).join();
+        member(successor)
+                .add(1, ReplicaStorage.inMemory(), node(1, successor, 0x11, 0x12, 0x13))
+                .join();
         change(1, successor, ADD_LEARNER);
 
         awaitValue(1, successor, "before");
@@ -278,14 +286,20 @@ class MicroRaftGroupsIT {
     @Test
     void shouldCatchUpWhenLeaderJoinedWhileMemberWasDown() {
         member(3).close();
-        member(1).add(1, node(1, 0x11, 0x11, 0x12, 0x13)).join();
-        member(2).add(1, node(1, 0x12, 0x11, 0x12, 0x13)).join();
+        member(1)
+                .add(1, ReplicaStorage.inMemory(), node(1, 0x11, 0x11, 0x12, 0x13))
+                .join();
+        member(2)
+                .add(1, ReplicaStorage.inMemory(), node(1, 0x12, 0x11, 0x12, 0x13))
+                .join();
         MemberEndpoint fourth = MemberEndpoint.of(4, FreeUrls.next().toString());
         members.add(build(fourth));
         member(4).start();
         member(1).addPeer(fourth);
         member(2).addPeer(fourth);
-        RaftNode added = member(4).add(1, node(1, 0x14, 0x11, 0x12, 0x13)).join();
+        RaftNode added = member(4)
+                .add(1, ReplicaStorage.inMemory(), node(1, 0x14, 0x11, 0x12, 0x13))
+                .join();
         write(1, "before");
         change(1, 0x14, ADD_LEARNER);
         change(1, 0x14, ADD_OR_PROMOTE_TO_FOLLOWER);
@@ -296,7 +310,9 @@ class MicroRaftGroupsIT {
         write(1, "missed");
 
         members.set(2, build(endpoints.get(2)));
-        member(3).add(1, node(1, 0x13, 0x11, 0x12, 0x13)).join();
+        member(3)
+                .add(1, ReplicaStorage.inMemory(), node(1, 0x13, 0x11, 0x12, 0x13))
+                .join();
         member(3).start();
 
         awaitValue(1, 0x13, "missed");
@@ -315,11 +331,14 @@ class MicroRaftGroupsIT {
         MicroRaftGroups groups =
                 MicroRaftGroups.builder(new ClusterId(0xcafe), local, members).build(OperationCodec.strings());
         groups.start();
-        RaftNodeBuilder options = RaftNode.newBuilder()
-                .setLocalEndpoint(local)
-                .setInitialGroupMembers(List.copyOf(members))
-                .setStateMachine(stateMachine);
-        RaftNode seven = groups.add(7, options).join();
+        ReplicaStorage storage = ReplicaStorage.durable(new FailingStore(), Optional.empty());
+        RaftNode seven = groups.add(
+                        7,
+                        storage,
+                        raft -> raft.setLocalEndpoint(local)
+                                .setInitialGroupMembers(List.copyOf(members))
+                                .setStateMachine(stateMachine))
+                .join();
         try (groups) {
             eventually().until(() -> local.equals(seven.getTerm().getLeaderEndpoint()));
 
@@ -340,7 +359,9 @@ class MicroRaftGroupsIT {
 
     @Test
     void shouldIgnoreMessagesWithMismatchedReplicaIds() {
-        RaftNode node = member(1).add(1, node(1, 0x21, 0x21, 0x12, 0x13)).join();
+        RaftNode node = member(1)
+                .add(1, ReplicaStorage.inMemory(), node(1, 0x21, 0x21, 0x12, 0x13))
+                .join();
         eventually().until(() -> member(2).transport().activePeers() == 2);
 
         // The first two heartbeats are misaddressed and must be ignored. The heartbeats arrive in order, so if the node
@@ -363,7 +384,9 @@ class MicroRaftGroupsIT {
         assertThatThrownBy(() -> createGroup(0, 0x11)).hasMessageContaining("group ID 0 is reserved");
         assertThatThrownBy(() -> createGroup(1, 0x21))
                 .hasMessage("cannot add group 1: member 1 already hosts a replica of this group");
-        assertThatThrownBy(() -> member(1).add(2, node(2, 0x12, 0x12)).join())
+        assertThatThrownBy(() -> member(1)
+                        .add(2, ReplicaStorage.inMemory(), node(2, 0x12, 0x12))
+                        .join())
                 .hasMessage("replica 12 of group 2 belongs to member 2, not to local member 1");
         close();
         assertThatThrownBy(() -> createGroup(2, 0x11)).hasMessage("cannot add group 2: member 1 is closed");
@@ -391,9 +414,8 @@ class MicroRaftGroupsIT {
         return registers.computeIfAbsent(new Replica(group, replica), key -> new Register());
     }
 
-    private RaftNodeBuilder node(long group, long replica, long... founders) {
-        return RaftNode.newBuilder()
-                .setConfig(CONFIG)
+    private Consumer<RaftNodeBuilder> node(long group, long replica, long... founders) {
+        return raft -> raft.setConfig(CONFIG)
                 .setLocalEndpoint(MemberEndpoint.of(replica))
                 .setInitialGroupMembers(
                         MemberEndpoint.of(LongStream.of(founders).boxed().toList()))
@@ -402,7 +424,9 @@ class MicroRaftGroupsIT {
 
     private void createGroup(long group, long... replicas) {
         for (long replica : replicas) {
-            member(replica).add(group, node(group, replica, replicas)).join();
+            member(replica)
+                    .add(group, ReplicaStorage.inMemory(), node(group, replica, replicas))
+                    .join();
         }
     }
 

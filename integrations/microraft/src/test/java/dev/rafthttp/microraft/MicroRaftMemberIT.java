@@ -230,7 +230,7 @@ class MicroRaftMemberIT {
                 MicroRaftMember.builder(CLUSTER, endpoint(1), endpoints)
                         .listen(other.getHost(), other.getPort())
                         .uploadDirectory(directory.resolve("uploads"))
-                        .build(new Stateless(), OperationCodec.strings()));
+                        .build(new Stateless(), OperationCodec.strings(), ReplicaStorage.inMemory()));
 
         member(1).start();
 
@@ -252,7 +252,7 @@ class MicroRaftMemberIT {
                 MicroRaftMember.builder(CLUSTER, named, endpoints.subList(0, 3))
                         .listen("127.0.0.1", port)
                         .raft(raft -> raft.setConfig(CONFIG))
-                        .build(new Stateless(), OperationCodec.strings()));
+                        .build(new Stateless(), OperationCodec.strings(), ReplicaStorage.inMemory()));
         member(4).start();
 
         assertReplicatedTo(4);
@@ -266,9 +266,12 @@ class MicroRaftMemberIT {
         running.put(
                 3,
                 MicroRaftMember.builder(CLUSTER, endpoint(3), endpoints.subList(0, 3))
-                        .raft(raft -> raft.setConfig(CONFIG).setStore(store))
+                        .raft(raft -> raft.setConfig(CONFIG))
                         .onFailure(failures::add)
-                        .build(new Stateless(), OperationCodec.strings()));
+                        .build(
+                                new Stateless(),
+                                OperationCodec.strings(),
+                                ReplicaStorage.durable(store, Optional.empty())));
         member(3).start();
         start(1, 2);
         lead(leader);
@@ -301,7 +304,7 @@ class MicroRaftMemberIT {
     @Test
     void shouldRejectEndpointWithMissingOrInvalidUrl() {
         assertThatThrownBy(() -> MicroRaftMember.builder(CLUSTER, endpoint(1), List.of(MemberEndpoint.of(2)))
-                        .build(new Stateless(), OperationCodec.strings()))
+                        .build(new Stateless(), OperationCodec.strings(), ReplicaStorage.inMemory()))
                 .hasMessage("missing endpoint URL for member 2");
         assertThatThrownBy(() -> MemberEndpoint.of(4, "http://host")).hasMessageContaining("missing port");
     }
@@ -312,7 +315,7 @@ class MicroRaftMemberIT {
                 .transport(transport -> transport.maxMessageBytes(512 << 10))
                 .sidecar(FreeUrls.next());
 
-        assertThatThrownBy(() -> builder.build(new Stateless(), OperationCodec.strings()))
+        assertThatThrownBy(() -> builder.build(new Stateless(), OperationCodec.strings(), ReplicaStorage.inMemory()))
                 .hasMessageContaining("cannot be combined with a sidecar");
     }
 
@@ -333,10 +336,10 @@ class MicroRaftMemberIT {
             Store store = stores.computeIfAbsent(id, none -> new Store());
             MicroRaftMember.Builder builder = MicroRaftMember.builder(CLUSTER, endpoint(id), endpoints.subList(0, 3))
                     .transport(transport -> transport.maxMessageBytes(512 << 10))
-                    .raft(raft -> raft.setConfig(CONFIG).setStore(store))
+                    .raft(raft -> raft.setConfig(CONFIG))
                     .onFailure(failures::add);
-            store.restore().ifPresent(builder::restoredState);
-            running.put(id, builder.build(new Stateless(), OperationCodec.strings()));
+            ReplicaStorage storage = ReplicaStorage.durable(store, store.restore());
+            running.put(id, builder.build(new Stateless(), OperationCodec.strings(), storage));
             member(id).start();
         }
     }

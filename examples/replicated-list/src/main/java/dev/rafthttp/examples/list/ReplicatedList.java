@@ -4,6 +4,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.microraft.MemberEndpoint;
 import dev.rafthttp.microraft.MicroRaftMember;
 import dev.rafthttp.microraft.OperationCodec;
+import dev.rafthttp.microraft.ReplicaStorage;
 import io.microraft.MembershipChangeMode;
 import io.microraft.QueryPolicy;
 import io.microraft.RaftNode;
@@ -19,7 +20,7 @@ import java.util.function.Function;
 
 /**
  * Replicates a list of words across three members, then adds a fourth member and prints its list. In production, each
- * member would run in its own process.
+ * member would run in its own process, with a durable store.
  */
 public final class ReplicatedList {
     private static final List<MemberEndpoint> FOUNDERS = List.of(
@@ -58,7 +59,7 @@ public final class ReplicatedList {
 
     private static MicroRaftMember start(MemberEndpoint local) {
         MicroRaftMember member = MicroRaftMember.builder(new ClusterId(0xcafe), local, FOUNDERS)
-                .build(new Words(), OperationCodec.strings());
+                .build(new Words(), OperationCodec.strings(), ReplicaStorage.inMemory());
         member.start();
         return member;
     }

@@ -20,6 +20,7 @@ import dev.rafthttp.microraft.MicroRaftMember;
 import dev.rafthttp.microraft.MicroRaftTransport;
 import dev.rafthttp.microraft.OperationCodec;
 import dev.rafthttp.microraft.RaftpbMapping;
+import dev.rafthttp.microraft.ReplicaStorage;
 import dev.rafthttp.microraft.fixture.Leaders;
 import dev.rafthttp.nemesis.FaultTesting;
 import dev.rafthttp.safety.SafetyChecker;
@@ -149,12 +150,17 @@ class MicroRaftSidecarIT extends SidecarFixture {
 
         for (int id = 1; id <= 3; id++) {
             machines.put(id, new Chunks());
-            RaftNode.RaftNodeBuilder replica = RaftNode.newBuilder()
-                    .setConfig(CONFIG)
-                    .setLocalEndpoint(endpoint(id))
+            MemberEndpoint local = endpoint(id);
+            StateMachine machine = get(machines, id);
+            Consumer<RaftNode.RaftNodeBuilder> replica = raft -> raft.setConfig(CONFIG)
+                    .setLocalEndpoint(local)
                     .setInitialGroupMembers(List.of(endpoint(1)))
-                    .setStateMachine(get(machines, id));
-            nodes.put(id, members.get(id - 1).add(7, replica).join());
+                    .setStateMachine(machine);
+            nodes.put(
+                    id,
+                    members.get(id - 1)
+                            .add(7, ReplicaStorage.inMemory(), replica)
+                            .join());
             if (id == 1) {
                 takeSnapshot();
             } else {
@@ -237,7 +243,7 @@ class MicroRaftSidecarIT extends SidecarFixture {
         StateMachine stateMachine = new Chunks();
         MicroRaftMember member = MicroRaftMember.builder(new ClusterId(0xcafe), local, founders)
                 .sidecar(address)
-                .build(stateMachine, OperationCodec.strings());
+                .build(stateMachine, OperationCodec.strings(), ReplicaStorage.inMemory());
         member.start();
         running.add(0, member);
         nodes.put(1, member.node());
@@ -267,7 +273,7 @@ class MicroRaftSidecarIT extends SidecarFixture {
         if (hasSidecar) {
             builder.sidecar(startSidecar(id));
         }
-        MicroRaftMember member = builder.build(get(machines, id), OperationCodec.strings());
+        MicroRaftMember member = builder.build(get(machines, id), OperationCodec.strings(), ReplicaStorage.inMemory());
         running.add(0, member);
         nodes.put(id, member.node());
         member.start();
