@@ -19,6 +19,7 @@ import dev.rafthttp.microraft.fixture.Leaders;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.microraft.MembershipChangeMode;
 import io.microraft.Ordered;
@@ -321,6 +322,32 @@ class MicroRaftMemberIT {
 
     private MemberEndpoint endpoint(int id) {
         return endpoints.get(id - 1);
+    }
+
+    @Test
+    @ExpectedErrors({"its log was lost", "Cannot decrement next index"})
+    void shouldCatchUpAfterRestartUnlessLogWasLost() throws IOException {
+        start(1, 2, 3);
+        lead(1);
+        stop(3);
+        assertReplicatedTo(2);
+        start(3);
+        eventually().until(() -> running.values().stream().allMatch(MicroRaftMember::isCaughtUp));
+
+        try (LogLines log = LogLines.of(CatchUp.class)) {
+            // Repeat if there was an election, because a new leader refills the member.
+            eventually().until(() -> {
+                if (member(3).isCaughtUp()) {
+                    lead(1);
+                    assertReplicatedTo(3);
+                    stop(3);
+                    stores.remove(3);
+                    start(3);
+                }
+                return !log.texts().isEmpty();
+            });
+            assertThat(log.texts()).first().asString().contains("member 3 cannot catch up because its log was lost");
+        }
     }
 
     private MicroRaftMember member(int id) {

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@code PUT} stores the request body as the value. It responds with 204 once the write is committed, 307 with the
  * leader's URL if this member is not the leader, or 503 if there is no leader or the outcome is unknown. {@code GET}
- * reads the local replica, which may be stale, and responds with 200 or 404. Without a key, it returns the whole
- * replica as a JSON object, whose values are decoded as UTF-8.
+ * reads the local replica, which may lag behind the leader, and responds with 200 or 404, or with 503 while the member
+ * is not ready. Without a key, it always returns the whole replica as a JSON object, whose values are decoded as UTF-8.
  */
 final class KvHandler extends Handler.Abstract {
     private static final long COMMIT_TIMEOUT_SECONDS = 5;
@@ -111,6 +111,11 @@ final class KvHandler extends Handler.Abstract {
     }
 
     private void get(String key, Response response, Callback callback) {
+        Optional<String> notReadyReason = node.notReadyReason();
+        if (notReadyReason.isPresent()) {
+            respond(response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, notReadyReason.get());
+            return;
+        }
         Optional<ByteString> value = node.get(key);
         if (value.isEmpty()) {
             respond(response, callback, HttpStatus.NOT_FOUND_404, "no such key: " + key);

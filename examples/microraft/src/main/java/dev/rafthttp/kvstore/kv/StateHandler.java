@@ -13,8 +13,8 @@ import org.eclipse.jetty.util.Callback;
 
 /**
  * Serves a member's status and health checks. {@code GET /status} returns the Raft state. {@code GET /healthz} returns
- * 200 while the process is running. {@code GET /readyz} returns 200 if the member is connected and knows the leader,
- * and otherwise 503 with the reason.
+ * 200 while the process is running. {@code GET /readyz} returns 200 if the member is connected and has caught up
+ * with a leader, and otherwise 503 with the reason.
  */
 final class StateHandler extends Handler.Abstract {
     private static final String STATUS = "/status";
@@ -62,19 +62,12 @@ final class StateHandler extends Handler.Abstract {
     }
 
     private void ready(Response response, Callback callback) {
-        Optional<String> notReadyReason = notReadyReason();
+        Optional<String> notReadyReason = node.notReadyReason();
         if (notReadyReason.isPresent()) {
             error(response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, notReadyReason.get());
         } else {
             ok(response, callback);
         }
-    }
-
-    private Optional<String> notReadyReason() {
-        if (!node.isConnected()) {
-            return Optional.of("not connected to the sidecar");
-        }
-        return node.leader().isPresent() ? Optional.empty() : Optional.of("no leader is known");
     }
 
     private static void ok(Response response, Callback callback) {

@@ -75,10 +75,11 @@ class KvServerIT {
 
     @Test
     void shouldReturn404WhenKeyIsMissing() throws Exception {
-        HttpResponse<String> response = get(leader(), "nothing");
-
-        assertThat(response.statusCode()).isEqualTo(404);
-        assertThat(response.body()).isEqualTo("no such key: nothing\n");
+        await().untilAsserted(() -> {
+            HttpResponse<String> response = get(leader(), "nothing");
+            assertThat(response.statusCode()).isEqualTo(404);
+            assertThat(response.body()).isEqualTo("no such key: nothing\n");
+        });
     }
 
     @Test
@@ -113,7 +114,9 @@ class KvServerIT {
 
     @Test
     void shouldBeHealthyButNotReadyWithoutLeader() throws Exception {
+        awaitPut("key", "value");
         URI follower = follower();
+        await().until(() -> get(follower, "key").statusCode() == 200);
         List<MemberId> others = cluster.kvUrls().keySet().stream()
                 .filter(id -> !follower.equals(cluster.kvUrls().get(id)))
                 .toList();
@@ -128,10 +131,17 @@ class KvServerIT {
         });
         assertThat(json(follower, "/healthz").get("ok").getAsBoolean()).isTrue();
         assertThat(json(follower, "/status").get("leader").isJsonNull()).isTrue();
+        for (String key : List.of("key", "missing")) {
+            HttpResponse<String> response = get(follower, key);
+            assertThat(response.statusCode()).isEqualTo(503);
+            assertThat(response.body()).isEqualTo("no leader is known\n");
+        }
+        assertThat(json(follower, KvServer.KEYS_PATH)).hasToString("{\"key\":\"value\"}");
     }
 
     @Test
     void shouldServeStatusAndKeysWhenRaftThreadIsBlocked() throws Exception {
+        await().until(() -> leaderNode().notReadyReason().isEmpty());
         KvNode leader = leaderNode();
         URI url = leader();
         CountDownLatch blocked = new CountDownLatch(1);
