@@ -43,7 +43,8 @@ public final class SqliteDisk implements MemberDisk, AutoCloseable {
      * @param directory the data directory, created if it does not exist
      * @param operations serializes the payloads of log entries and snapshot chunks
      * @param failed called on the writing thread after the first write failure
-     * @throws FatalException if the directory is not writable, is in use, or belongs to another member
+     * @throws FatalException if the directory is not writable, is in use, is damaged, has a newer format, or belongs
+     *     to another member
      */
     public static SqliteDisk open(
             Path directory,

@@ -6,7 +6,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.kvstore.command.FatalException;
 import dev.rafthttp.kvstore.store.proto.DiskOwner;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -22,8 +21,8 @@ import org.sqlite.SQLiteConfig;
 
 /**
  * The SQLite database behind {@link SqliteDisk}. Its three tables store named state values, log entries by index, and
- * snapshot chunks by snapshot and chunk index. Writes are durable only after {@link #commit}. SQLite does not checksum
- * its pages, so it detects only some damage.
+ * snapshot chunks by snapshot and chunk index. Writes are durable only after {@link #commit}. Opening the file
+ * {@linkplain SqliteSchema verifies} all of it, and a member reads it only at its start.
  *
  * <p>The file is locked while open, so that two processes cannot run as the same member. Not thread-safe.
  */
@@ -41,13 +40,6 @@ final class SqliteFile implements AutoCloseable {
 
     /** How long to wait for the database lock. A previous process that ran this member may still hold the lock. */
     private static final int BUSY_MILLIS = 1_000;
-
-    private static final List<String> TABLES = List.of(
-            "CREATE TABLE IF NOT EXISTS state (name TEXT PRIMARY KEY, value BLOB NOT NULL)",
-            "CREATE TABLE IF NOT EXISTS entry (log_index INTEGER PRIMARY KEY, value BLOB NOT NULL)",
-            "CREATE TABLE IF NOT EXISTS chunk (snapshot_index INTEGER, chunk_index INTEGER, chunk_count INTEGER"
-                    + " NOT NULL,"
-                    + " value BLOB NOT NULL, PRIMARY KEY (snapshot_index, chunk_index))");
 
     /** Selects the index of the newest complete snapshot, or NULL if there is none. */
     private static final String NEWEST = """
@@ -81,10 +73,11 @@ final class SqliteFile implements AutoCloseable {
         this.path = path;
         this.connection = connection;
         getState = connection.prepareStatement("SELECT value FROM state WHERE name = ?");
-        putState = connection.prepareStatement("INSERT OR REPLACE INTO state VALUES (?, ?)");
-        putEntry = connection.prepareStatement("INSERT OR REPLACE INTO entry VALUES (?, ?)");
+        putState = connection.prepareStatement("INSERT OR REPLACE INTO state VALUES (?1, ?2, crc(?1, ?2))");
+        putEntry = connection.prepareStatement("INSERT OR REPLACE INTO entry VALUES (?1, ?2, crc(?1, ?2))");
         deleteEntries = connection.prepareStatement("DELETE FROM entry WHERE log_index BETWEEN ? AND ?");
-        putChunk = connection.prepareStatement("INSERT OR REPLACE INTO chunk VALUES (?, ?, ?, ?)");
+        putChunk = connection.prepareStatement(
+                "INSERT OR REPLACE INTO chunk VALUES (?1, ?2, ?3, ?4, crc(?1, ?2, ?3, ?4))");
         deleteSnapshot = connection.prepareStatement("DELETE FROM chunk WHERE snapshot_index = ?");
         deleteOlderSnapshots = connection.prepareStatement("DELETE FROM chunk WHERE snapshot_index < " + NEWEST);
     }
@@ -92,12 +85,14 @@ final class SqliteFile implements AutoCloseable {
     /**
      * Opens or creates the database in the given directory.
      *
-     * @throws FatalException if the file is not writable or is locked by another process
+     * @throws FatalException if the file is not writable, is locked by another process, is damaged or has a newer format
      */
     static SqliteFile open(Path directory) {
         Path path = directory.resolve(NAME);
         try {
-            Files.createDirectories(directory);
+            PrivateFiles.createDirectories(directory);
+            PrivateFiles.createOrRestrict(path);
+            PrivateFiles.createOrRestrict(directory.resolve(NAME + "-journal"));
             Connection connection = connect(path);
             try {
                 return new SqliteFile(path, connection);
@@ -105,25 +100,27 @@ final class SqliteFile implements AutoCloseable {
                 connection.close();
                 throw failure;
             }
-        } catch (IOException | SQLException failure) {
+        } catch (IOException failure) {
             throw new FatalException("cannot open database " + path + ": " + failure, failure);
+        } catch (SQLException failure) {
+            throw new FatalException("cannot open database " + path + ": " + failure.getMessage(), failure);
         }
     }
 
     private static Connection connect(Path path) throws SQLException {
         SQLiteConfig config = new SQLiteConfig();
+        // The locking mode only keeps a lock. The first transaction must acquire it, even if it writes nothing.
         config.setLockingMode(SQLiteConfig.LockingMode.EXCLUSIVE);
+        config.setTransactionMode(SQLiteConfig.TransactionMode.EXCLUSIVE);
         // Use a rollback journal, although WAL mode needs fewer fsyncs. SQLite treats a damaged frame as the end of its
         // write-ahead log, and silently drops all later transactions.
         config.setJournalMode(SQLiteConfig.JournalMode.PERSIST);
         config.setSynchronous(SQLiteConfig.SynchronousMode.FULL);
         config.setBusyTimeout(BUSY_MILLIS);
         Connection connection = config.createConnection("jdbc:sqlite:" + path);
-        try (Statement statement = connection.createStatement()) {
+        try {
             connection.setAutoCommit(false);
-            for (String table : TABLES) {
-                statement.execute(table);
-            }
+            SqliteSchema.prepare(connection);
             connection.commit();
             return connection;
         } catch (SQLException failure) {

@@ -103,6 +103,17 @@ class SqliteDiskTest extends MemberDiskTest {
     }
 
     @Test
+    void shouldLockExistingDatabaseBeforeItsFirstWrite() throws IOException {
+        written().close();
+        SqliteDisk first = open(data());
+
+        assertThatThrownBy(() -> open(data())).hasMessageContaining("database is locked");
+
+        first.persistLogEntries(entries(6, 6));
+        first.flush();
+    }
+
+    @Test
     void shouldReportPathWhenDirectoryCannotBeCreated() throws IOException {
         Path file = Files.createFile(directory.resolve("file"));
 
