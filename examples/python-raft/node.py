@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """A replicated key-value store behind a rafthttp sidecar, using the client in clients/python.
 
-Start with this file: it connects Raft (raft.py, storage.py), the sidecar and the store's HTTP API (api.py). See
-docs/guides/your-raft-library.md for how to run a cluster.
+Start with this file: it connects Raft (raft.py, storage.py, database.py), the sidecar and the store's HTTP API (api.py).
+See docs/guides/your-raft-library.md for how to run a cluster.
 """
 
 import argparse
@@ -19,6 +19,7 @@ import rafthttp_sidecar as sidecar
 
 import api
 import raftpb
+from database import StorageError
 from raft import NONE, LogLostError, Raft
 from raftpb import Entry, Snapshot
 from storage import Storage
@@ -248,6 +249,9 @@ def main():
     except* (sidecar.RemovedError, sidecar.WrongMemberError, LogLostError) as errors:
         log.error("stopping: %s", errors.exceptions[0])
         status = EXIT_STOPPED
+    except* StorageError as errors:
+        log.error("stopping: %s", errors.exceptions[0])
+        status = 1
     sys.exit(status)
 
 

@@ -1,6 +1,5 @@
 """Tests how examples/python-raft recovers from losses. A cluster would hide a mistake by retrying."""
 
-import shutil
 import tempfile
 import unittest
 from argparse import Namespace
@@ -12,7 +11,6 @@ import rafthttp_sidecar as sidecar
 from node import Node
 from raft import LogLostError
 from raftpb import Entry, Message
-from storage import Storage
 
 
 class NodeTest(unittest.IsolatedAsyncioTestCase):
@@ -116,26 +114,6 @@ class NodeTest(unittest.IsolatedAsyncioTestCase):
         self.node.raft.tick()
 
         self.assertEqual([(sent.type, sent.commit) for sent in self.node.raft.flush()], [("MsgHeartbeat", 0)])
-
-
-class StorageTest(unittest.TestCase):
-    def test_should_keep_synced_entries_when_journal_is_damaged(self):
-        directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        storage = Storage(directory / "running")
-        self.addCleanup(storage.close)
-        for index in range(1, 21):
-            storage.append(Entry(b"value", "EntryNormal", 1, index))
-            storage.sync()
-        crashed = shutil.copytree(directory / "running", directory / "crashed")
-        for journal in crashed.glob("raft.db-*"):
-            data = bytearray(journal.read_bytes())
-            data[len(data) // 2] ^= 1
-            journal.write_bytes(data)
-
-        reopened = Storage(crashed)
-
-        self.addCleanup(reopened.close)
-        self.assertEqual(reopened.last_index, 20)
 
 
 if __name__ == "__main__":

@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests examples/python-raft, and the nemesis on it and on a second Raft. */
 @Tag("nodes")
@@ -65,10 +67,11 @@ class PythonRaftIT extends RaftStoreChecks {
         assertThat(nodeLog(follower)).contains("the log was lost");
     }
 
-    @Test
-    void shouldRecoverFromLosses(@TempDir Path directory) {
+    @ParameterizedTest
+    @ValueSource(strings = {"test_node.py", "test_storage.py"})
+    void shouldPassUnitTests(String file, @TempDir Path directory) {
         VirtualEnvironment.create(directory.resolve("venv"))
-                .python("-B", Checkout.resolve("tests/system/src/test/python-raft/test_node.py"))
+                .python("-B", Checkout.resolve("tests/system/src/test/python-raft/" + file))
                 .env("PYTHONPATH", Checkout.resolve("examples/python-raft"))
                 .check();
     }
