@@ -1,8 +1,8 @@
 use std::collections::BTreeMap;
-use std::io::{BufReader, Error, Result};
+use std::fmt;
+use std::io::{Error, Result};
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard};
-use std::{fmt, fs};
 
 use futures_util::{Stream, TryStreamExt};
 use log::info;
@@ -11,9 +11,10 @@ use openraft::type_config::alias::{LogIdOf, SnapshotMetaOf, SnapshotOf, StoredMe
 use openraft::{EntryPayload, Snapshot, StoredMembership};
 use serde::{Deserialize, Serialize};
 use tokio::fs::File;
+use tokio::io::AsyncReadExt;
 use tokio::task::block_in_place;
 
-use crate::{Types, record};
+use crate::{Types, snapshot};
 
 /// A key and its new value.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -40,14 +41,10 @@ pub struct Machine {
     saved: Arc<tokio::sync::Mutex<SnapshotMetaOf<Types>>>,
 }
 
-fn load(file: fs::File) -> Result<State> {
-    block_in_place(|| rmp_serde::from_read(BufReader::new(file)).map_err(Error::other))
-}
-
 impl Machine {
     pub fn open(directory: &Path) -> Result<Machine> {
         let path = directory.join("snapshot");
-        let state = if path.try_exists()? { load(fs::File::open(&path)?)? } else { State::default() };
+        let state = if path.try_exists()? { snapshot::load(&path)? } else { State::default() };
         Ok(Machine { path: path.into(), saved: Arc::new(state.meta.clone().into()), state: Arc::new(state.into()) })
     }
 
@@ -58,7 +55,7 @@ impl Machine {
     /// Creates a file for an incoming snapshot. It has no name, so a failed transfer leaves nothing behind.
     pub async fn temporary_file(self) -> Result<File> {
         let (_lock, path) = (self.saved.lock().await, self.path.with_extension("incoming"));
-        let file = File::options().read(true).write(true).create(true).truncate(true).open(&path).await?;
+        let file = File::options().read(true).write(true).create(true).truncate(true).mode(0o600).open(&path).await?;
         tokio::fs::remove_file(path).await?;
         Ok(file)
     }
@@ -67,8 +64,7 @@ impl Machine {
     async fn save(&self, state: &State) -> Result<()> {
         let mut saved = self.saved.lock().await;
         if saved.last_log_id < state.meta.last_log_id {
-            let write = |file: &mut _| rmp_serde::encode::write(file, state).map_err(Error::other);
-            block_in_place(|| record::replace_file(&self.path, write))?;
+            block_in_place(|| snapshot::save(&self.path, state))?;
             *saved = state.meta.clone();
         }
         Ok(())
@@ -116,8 +112,11 @@ impl RaftStateMachine<Types> for Machine {
         self.clone()
     }
 
-    async fn install_snapshot(&mut self, meta: &SnapshotMetaOf<Types>, snapshot: File) -> Result<()> {
-        let state = load(snapshot.into_std().await)?;
+    async fn install_snapshot(&mut self, meta: &SnapshotMetaOf<Types>, mut received: File) -> Result<()> {
+        let mut data = Vec::new();
+        received.read_to_end(&mut data).await?;
+        let state = block_in_place(move || snapshot::decode(&data))
+            .map_err(|cause| Error::other(format!("cannot install the leader's snapshot: {cause}")))?;
         self.save(&state).await?;
         *self.state() = state;
         info!("restored snapshot {meta}");
@@ -129,6 +128,8 @@ impl RaftStateMachine<Types> for Machine {
         if saved.last_log_id.is_none() {
             return Ok(None);
         }
+        // Damage must stop this member, and not the follower that would receive it.
+        block_in_place(|| snapshot::verify(&self.path))?;
         Ok(Some(Snapshot { meta: saved.clone(), snapshot: File::open(&self.path).await? }))
     }
 }

@@ -9,10 +9,10 @@ mod machine;
 mod process;
 #[path = "../../raft-rs/src/record.rs"]
 mod record;
+mod snapshot;
 mod store;
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -50,7 +50,7 @@ async fn run(options: Options) -> Result<()> {
         ..Config::default()
     };
     let directory = Path::new(&options.data);
-    fs::create_dir_all(directory)?;
+    record::create_directory(directory)?;
     let (disk, machine) = (Disk::open(directory)?, Machine::open(directory)?);
     let (network, server) = Network::start(options.sidecar)?;
     let raft = Raft::new(options.member, Arc::new(config.validate()?), network.clone(), disk, machine.clone()).await?;

@@ -1,12 +1,12 @@
+use std::io;
 use std::path::Path;
-use std::{fs, io};
 
 use protobuf::Message as _;
 use raft::eraftpb::{Entry, HardState, Message, Snapshot};
 use raft::{Error, GetEntriesContext as Context, RaftState, Storage, StorageError};
 
 use crate::Result;
-use crate::record::RecordFile;
+use crate::record::{RecordFile, create_directory};
 
 /// Persists the Raft state in one file. Each record is a `Message`, which stores the new entries in
 /// `entries` and the hard state in `context`. The first record may also contain a snapshot.
@@ -21,7 +21,7 @@ pub struct Disk {
 impl Disk {
     /// Loads or creates the log file. Fails if the file is damaged.
     pub fn open(dir: &str) -> Result<Disk> {
-        fs::create_dir_all(dir)?;
+        create_directory(Path::new(dir))?;
         let (mut state, mut snapshot, mut entries) =
             (HardState::default(), Snapshot::default(), vec![Entry::default()]);
         let file = RecordFile::open(&Path::new(dir).join("log"), |content| {

@@ -8,8 +8,9 @@
 //! Two cases are ambiguous. Damage to the last appended record is dropped like a torn tail, and a power loss that keeps
 //! only the later of the unsynced records is rejected like damage.
 
-use std::fs::{self, File};
+use std::fs::{self, DirBuilder, File, Permissions};
 use std::io::{BufWriter, Error, Result, Write};
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 use log::warn;
@@ -17,6 +18,9 @@ use log::warn;
 /// A record's header contains the length of the content, the checksum of the content, and the checksum of those eight
 /// bytes. The second checksum exposes a damaged length, and is never valid for a run of zeros.
 const HEADER_BYTES: usize = 12;
+
+/// Keeps other users from reading the stored values.
+const PRIVATE: u32 = 0o600;
 
 /// An open log file. It must not be used after an error.
 pub struct RecordFile {
@@ -51,6 +55,7 @@ impl RecordFile {
             warn!("{}: truncating an incomplete record of {} bytes at offset {offset}", path.display(), tail.len());
         }
         let file = File::options().append(true).open(path)?;
+        restrict(path, &file);
         file.set_len(offset as u64)?;
         // Sync even an intact file, because the previous process may have been killed between a write and its fsync.
         file.sync_all()?;
@@ -74,16 +79,31 @@ impl RecordFile {
     }
 }
 
-/// Creates or replaces a file atomically and durably, and returns it for appending.
+/// Creates a private directory, unless it exists.
+pub fn create_directory(path: &Path) -> Result<()> {
+    DirBuilder::new().recursive(true).mode(0o700).create(path)
+}
+
+/// Creates or replaces a private file atomically and durably, and returns it for appending.
 pub fn replace_file(path: &Path, write: impl FnOnce(&mut BufWriter<File>) -> Result<()>) -> Result<File> {
     let new = path.with_extension("new");
-    let mut writer = BufWriter::new(File::create(&new)?);
+    let file = File::options().write(true).create(true).truncate(true).mode(PRIVATE).open(&new)?;
+    restrict(&new, &file);
+    let mut writer = BufWriter::new(file);
     write(&mut writer)?;
     let file = writer.into_inner()?;
     file.sync_all()?;
     fs::rename(new, path)?;
     sync_directory_of(path)?;
     Ok(file)
+}
+
+/// Makes a file private that may have existed with another mode.
+fn restrict(path: &Path, file: &File) {
+    // Only the owner may change the mode, but a container can have access to its volume through a group.
+    if let Err(error) = file.set_permissions(Permissions::from_mode(PRIVATE)) {
+        warn!("cannot make {} private: {error}", path.display());
+    }
 }
 
 fn sync_directory_of(path: &Path) -> Result<()> {
@@ -262,6 +282,17 @@ mod tests {
         let sample = Sample::new(None, &[&encode(b"value").unwrap().repeat(2)]);
 
         sample.assert_keeps(&sample.data[..sample.data.len() - 1], 1);
+    }
+
+    #[test]
+    fn makes_existing_log_private() {
+        let sample = Sample::new(None, &[b"value"]);
+        let path = sample.write(&sample.data);
+        fs::set_permissions(&path, Permissions::from_mode(0o644)).unwrap();
+
+        open(&path).unwrap();
+
+        assert_eq!(fs::metadata(path).unwrap().permissions().mode() & 0o777, 0o600);
     }
 
     #[test]

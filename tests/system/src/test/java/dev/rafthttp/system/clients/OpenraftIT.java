@@ -5,8 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.testkit.Toolchains;
 import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests examples/openraft. */
 @Tag("rust")
@@ -15,6 +18,13 @@ class OpenraftIT extends RaftStoreChecks {
     Path build(Path programs) throws Exception {
         Toolchains.cargo("examples/openraft", programs, "build").check();
         return programs.resolve("debug/openraft-store");
+    }
+
+    @Test
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    void shouldPassUnitTests(@TempDir Path target) {
+        assertThat(Toolchains.cargo("examples/openraft", target, "test").check())
+                .contains("test snapshot::tests::");
     }
 
     @Override
