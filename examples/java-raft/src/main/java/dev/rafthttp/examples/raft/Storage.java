@@ -50,6 +50,7 @@ final class Storage implements Closeable {
 
     /** Locks a directory, and loads its state. If that is damaged, it throws and leaves the files unchanged. */
     Storage(Path directory) throws IOException {
+        DurableFiles.createDirectories(directory.resolve("snapshots"));
         log = new LogFile(directory.toAbsolutePath().resolve("log"));
         snapshots = new SnapshotFiles(directory.resolve("snapshots"));
         lock = FileChannel.open(directory.resolve("lock"), CREATE, WRITE);

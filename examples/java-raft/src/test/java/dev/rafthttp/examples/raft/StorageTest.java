@@ -8,8 +8,11 @@ import dev.rafthttp.raftpb.Entry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,6 +34,18 @@ class StorageTest {
                 assertThat(storage.lastTerm()).isEqualTo(length == log.length ? 2 : 1);
             }
         }
+    }
+
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows has no POSIX permissions")
+    void shouldCreatePrivateDirectoryAndLog() throws IOException {
+        Path data = directory.resolve("data");
+
+        new Storage(data).close();
+
+        assertThat(Files.getPosixFilePermissions(data)).isEqualTo(PosixFilePermissions.fromString("rwx------"));
+        assertThat(Files.getPosixFilePermissions(data.resolve("log")))
+                .isEqualTo(PosixFilePermissions.fromString("rw-------"));
     }
 
     @Test
