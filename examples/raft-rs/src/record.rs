@@ -45,7 +45,9 @@ impl RecordFile {
             offset += HEADER_BYTES + content.len();
         }
         if offset == 0 {
-            return Err(invalid(offset, "the start of the file is damaged"));
+            let cause = "the start of the file is damaged, or the log has format version 1, which tools/ConvertLog.java \
+                         converts";
+            return Err(invalid(offset, cause));
         }
         let tail = &data[offset..];
         if !is_torn(tail) {

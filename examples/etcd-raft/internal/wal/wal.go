@@ -72,7 +72,7 @@ func Open(dir string, groups map[uint64]*raft.MemoryStorage) (*Log, error) {
 func (l *Log) replay(data []byte) error {
 	first, ok := readRecord(data)
 	if !ok || len(first) != numberBytes {
-		return errors.New("the start of the file is damaged")
+		return errors.New("the start of the file is damaged, or the log has format version 1, which tools/ConvertLog.java converts")
 	}
 	l.size = headerBytes + len(first)
 	baseRecords := binary.BigEndian.Uint64(first)

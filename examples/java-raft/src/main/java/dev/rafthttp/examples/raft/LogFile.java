@@ -100,8 +100,11 @@ final class LogFile {
                 ByteBuffer content = found.content();
                 if (content == null) {
                     if (count < required || hasIntactRecord(found.next(), size)) {
-                        throw new IOException(
-                                "cannot load " + file + ": the record at offset " + offset + " is damaged");
+                        String alternative = offset == 0
+                                ? ", or the log has format version 1, which tools/ConvertLog.java converts"
+                                : "";
+                        throw new IOException("cannot load " + file + ": the record at offset " + offset + " is damaged"
+                                + alternative);
                     }
                     LOG.warn("dropping the incomplete last record of {} at offset {}", file, offset);
                     return;
