@@ -3,7 +3,7 @@ package dev.rafthttp.kvstore.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.Samples;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Migrates a database that the first release wrote. */
 class SqliteMigrationTest {
-    private static final Path SAMPLE = Checkout.resolve("tests/samples/9380d353b/microraft");
+    private static final Path SAMPLE = Samples.path("9380d353b/microraft");
 
     @TempDir
     private Path directory;

@@ -16,8 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 class OpenraftIT extends RaftStoreChecks {
     @Override
     Path build(Path programs) throws Exception {
-        Toolchains.cargo("examples/openraft", programs, "build").check();
-        return programs.resolve("debug/openraft-store");
+        return ExampleStore.OPENRAFT.build(programs);
     }
 
     @Test

@@ -5,9 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.Jvm;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -23,12 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PythonRaftIT extends RaftStoreChecks {
     @Override
     Path build(Path programs) throws IOException {
-        Path python = VirtualEnvironment.create(programs.resolve("venv")).interpreter();
-        Path launcher = Files.writeString(
-                programs.resolve("python-raft"),
-                "#!/bin/sh\nexec '%s' -B '%s' \"$@\"\n"
-                        .formatted(python, Checkout.resolve("examples/python-raft/node.py")));
-        return Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwx------"));
+        return ExampleStore.PYTHON_RAFT.build(programs);
     }
 
     @Override
