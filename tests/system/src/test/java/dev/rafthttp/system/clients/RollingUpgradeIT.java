@@ -134,7 +134,14 @@ class RollingUpgradeIT {
     /** Two nodes elect a leader and commit so many writes that the third one, which starts later, needs a snapshot. */
     private void catchUpBehindNewSidecars(Path oldNode, int writesToForceSnapshot) throws IOException {
         for (String id : List.of("a", "b", "c")) {
-            addMember(id).startSidecar(SIDECAR_OPTIONS);
+            addMember(id);
+        }
+        for (RaftMember member : members) {
+            // The Java node leaves the peers to its sidecar's options.
+            member.startSidecar(members.stream()
+                    .filter(peer -> peer != member)
+                    .map(peer -> "--peer=" + peer.id() + "=" + peer.peers())
+                    .toArray(String[]::new));
         }
         List<RaftMember> majority = members.subList(0, 2);
         for (RaftMember member : majority) {
@@ -248,7 +255,13 @@ class RollingUpgradeIT {
                 .check();
         return Jvm.script(
                 directory.resolve("old-node"),
-                Command.of(Jvm.JAVA, "-Djava.io.tmpdir=" + directory, "-cp", classPath, main));
+                Command.of(
+                        Jvm.JAVA,
+                        "-Djava.io.tmpdir=" + directory,
+                        "-Dlogback.configurationFile=kvstore-logback.xml",
+                        "-cp",
+                        classPath,
+                        main));
     }
 
     private void startNode(RaftMember member, Path program) throws IOException {
