@@ -39,9 +39,12 @@ final class HandshakeFailureLog implements SslHandshakeListener {
         NOT_YET_VALID("client certificate is not yet valid", NEVER),
         NO_CERTIFICATE("no client certificate from a trusted CA", "empty client certificate chain"),
         UNTRUSTED("client certificate is not trusted", "certificate for "),
+        // A timeout, a shutdown and a rejection without an alert look the same from here.
+        CLOSED(
+                "client closed the connection during the handshake; see the client's log for the cause",
+                "broken pipe|connection reset|user_canceled|close_notify"),
         REJECTED_BY_CLIENT("client rejected the server certificate or TLS version", "received fatal alert"),
         NO_TLS("client sent plaintext; check that its URL uses https", "plaintext connection"),
-        CLOSED("client closed the connection; it may not trust the server certificate", "broken pipe|connection reset"),
         OTHER("handshake failed", "");
 
         private final String text;

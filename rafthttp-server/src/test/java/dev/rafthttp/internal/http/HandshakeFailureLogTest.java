@@ -39,7 +39,9 @@ class HandshakeFailureLogTest {
                         + " no path | client certificate is not trusted",
                 "Received fatal alert: certificate_unknown | client rejected the server certificate",
                 "Unrecognized SSL message, plaintext connection? | client sent plaintext",
-                "Broken pipe | client closed the connection",
+                "Broken pipe | client closed the connection during the handshake",
+                "Received fatal alert: user_canceled | client closed the connection during the handshake",
+                "Received close_notify during handshake | client closed the connection during the handshake",
                 "anything else | handshake failed",
             })
     void shouldLogReasonForHandshakeFailure(String message, String reason) {
@@ -90,7 +92,11 @@ class HandshakeFailureLogTest {
         handshakes.log(
                 new InetSocketAddress("192.0.2.7", 1), new SSLHandshakeException(write.getMessage()).initCause(write));
 
-        assertThat(log.warnings()).singleElement().asString().contains("client closed the connection");
+        assertThat(log.warnings())
+                .singleElement()
+                .asString()
+                .contains("client closed the connection")
+                .doesNotContain("certificate");
     }
 
     @Test
