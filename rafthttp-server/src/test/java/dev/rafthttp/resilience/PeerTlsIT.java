@@ -213,7 +213,7 @@ class PeerTlsIT {
 
         awaitLine(handshakes, "client sent plaintext; check that its URL uses https");
         awaitLine(dials, "SSL");
-        awaitLine(dials, "responded with 400");
+        awaitLine(dials, "did not respond with HTTP; if that port uses TLS");
     }
 
     @Test

@@ -33,11 +33,13 @@ import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpMethod;
+import org.eclipse.jetty.http.HttpScheme;
 import org.eclipse.jetty.http.HttpStatus;
 
 /** Converts a peer's error responses to exceptions. */
 final class ResponseErrors {
     private static final int MAX_QUOTED_CHARACTERS = 200;
+    private static final String USE_HTTPS = "; if that port uses TLS, the peer's URL must start with https://";
 
     /** Hop-by-hop and framing headers, which describe the connection rather than the peer's response. */
     private static final Set<HttpHeader> HOP_BY_HOP_HEADERS = EnumSet.of(
@@ -72,6 +74,10 @@ final class ResponseErrors {
             return new PeerUnreachableException(subject + " responded with 405, as etcd does; probably a "
                     + Protocol.dialectMismatch(Dialect.PUSH));
         }
+        if (isRejectionOfPlainHttp(url, status, headers, text)) {
+            return new PeerUnreachableException(subject + " responded with 400 \""
+                    + LogText.shortened(text, MAX_QUOTED_CHARACTERS) + "\"" + USE_HTTPS);
+        }
         return switch (RejectionReason.meaning(asked, cluster, headers::get, status, text)) {
             case REMOVED ->
                 new RemovedMemberException(
@@ -103,6 +109,14 @@ final class ResponseErrors {
                 && !headers.contains(Protocol.CLUSTER_ID);
     }
 
+    /** The TLS ports of Go's server, nginx and Apache httpd explain this mistake in a plain response. */
+    private static boolean isRejectionOfPlainHttp(URI url, int status, HttpFields headers, String body) {
+        return HttpScheme.HTTP.is(url.getScheme())
+                && status == HttpStatus.BAD_REQUEST_400
+                && !headers.contains(Protocol.CLUSTER_ID)
+                && body.contains("HTTPS");
+    }
+
     static RaftTransportException ofPost(ClusterId cluster, MemberId peer, URI url, Response response, String body) {
         return of(RequestKind.POST, cluster, peer, url, response, body);
     }
@@ -113,6 +127,11 @@ final class ResponseErrors {
 
     private static RaftTransportException of(
             RequestKind asked, ClusterId cluster, MemberId peer, URI url, Response response, String body) {
+        if (response.getVersion() == null) {
+            // Jetty makes up the status 400 for bytes that are not a status line, such as a TLS alert.
+            return new PeerUnreachableException("peer " + peer + " at " + url + " did not respond with HTTP"
+                    + (HttpScheme.HTTP.is(url.getScheme()) ? USE_HTTPS : ""));
+        }
         Dialect dialect = HttpMethod.GET.is(response.getRequest().getMethod()) ? Dialect.ETCD : Dialect.PUSH;
         RaftTransportException error =
                 of(asked, dialect, cluster, peer, url, response.getStatus(), response.getHeaders(), body);

@@ -123,6 +123,13 @@ class ResponseErrorsTest {
     }
 
     @Test
+    void shouldSuggestHttpsWhenTlsPortRejectsPlainRequest() {
+        assertThat(of(RequestKind.STREAM, 400, "Client sent an HTTP request to an HTTPS server.", HttpFields.EMPTY))
+                .hasMessageEndingWith("URL must start with https://")
+                .hasMessageNotContaining("cluster");
+    }
+
+    @Test
     void shouldTruncateLongBody() {
         String message = String.valueOf(
                 ofMember(RequestKind.POST, 503, "x".repeat(10_000)).getMessage());
