@@ -134,10 +134,10 @@ final class NodeCallback implements RaftCallback, TransportListener {
             long group = dropped.group();
             DropReason reason = dropped.reason();
             if (reason == DropReason.TOO_LARGE) {
-                events.dropped(peer, group, dropped.type(), reason, dropped.error());
+                events.dropped(peer, group, dropped.envelope().message(), reason, dropped.error());
                 reportLoss(peer, group, new Drop(reason, dropped.error()));
             } else if (reason == DropReason.GROUPS_UNSUPPORTED) {
-                events.dropped(peer, group, dropped.type(), reason, drop(reason).detail);
+                events.dropped(peer, group, dropped.envelope().message(), reason, drop(reason).detail);
             }
             if (group == Envelope.NO_GROUP) {
                 lastDrop.set(drop(reason));

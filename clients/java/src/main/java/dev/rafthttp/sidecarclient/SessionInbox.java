@@ -140,7 +140,7 @@ final class SessionInbox implements Dispatcher.Handler {
     }
 
     private static String describe(Envelope envelope) {
-        return envelope.message().getType() + LogText.ofGroup(envelope.group()) + " from member " + envelope.peer();
+        return LogText.typeIn(envelope.group(), envelope.message()) + " from member " + envelope.peer();
     }
 
     /** @param isInline whether the message was sent with its data, and not with {@code sendSnapshot} */

@@ -173,7 +173,7 @@ public final class PeerManager {
         Message message = snapshot.message();
         if (message.getType() != MessageType.MsgSnap) {
             throw new IllegalArgumentException(
-                    "cannot send snapshot: message type must be MsgSnap, but is " + message.getType());
+                    "cannot send snapshot: message type must be MsgSnap, but is " + LogText.type(message));
         }
         PeerConnections peer = peers.get(snapshot.peer());
         if (peer != null) {
@@ -206,7 +206,7 @@ public final class PeerManager {
         }
         unknownPeerLog.warn(
                 "dropped {} to {}",
-                LogText.typeIn(envelope.group(), type),
+                LogText.typeIn(envelope.group(), envelope.message()),
                 to.equals(config.memberId())
                         ? "an invalid recipient (the local member or ID 0)"
                         : new UnknownPeer(to, peers));

@@ -5,7 +5,9 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.queue.Dispatcher;
 import dev.rafthttp.internal.queue.QueuedMessage;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Stages;
+import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.Objects;
 import java.util.Optional;
@@ -64,7 +66,7 @@ public final class ExecutorHandoff implements Handoff {
 
     /** Runs a method on the executor, with the priority of the given message, and returns its result. */
     private CompletionStage<Void> call(Envelope envelope, Callable<CompletionStage<Void>> method) {
-        Call call = new Call(envelope.message().getType(), method);
+        Call call = new Call(envelope.message(), method);
         calls.add(call);
         if (turns.isClosed()) {
             call.cancel();
@@ -75,12 +77,12 @@ public final class ExecutorHandoff implements Handoff {
     }
 
     private final class Call implements TurnScheduler.Source {
-        private final MessageType type;
+        private final Message message;
         private final Callable<CompletionStage<Void>> method;
         private final CompletableFuture<Void> result = new CompletableFuture<>();
 
-        Call(MessageType type, Callable<CompletionStage<Void>> method) {
-            this.type = type;
+        Call(Message message, Callable<CompletionStage<Void>> method) {
+            this.message = message;
             this.method = method;
         }
 
@@ -89,7 +91,7 @@ public final class ExecutorHandoff implements Handoff {
             if (!calls.remove(this)) {
                 return;
             }
-            isProcessingSnapshot = type == MessageType.MsgSnap;
+            isProcessingSnapshot = message.getType() == MessageType.MsgSnap;
             try {
                 Objects.requireNonNull(method.call(), "RaftCallback.process returned null")
                         .whenComplete((done, failure) -> Stages.complete(result, failure));
@@ -102,8 +104,8 @@ public final class ExecutorHandoff implements Handoff {
 
         void cancel() {
             if (calls.remove(this)) {
-                result.completeExceptionally(
-                        new RejectedExecutionException(type + " was dropped: the transport is closed"));
+                result.completeExceptionally(new RejectedExecutionException(
+                        LogText.type(message) + " was dropped: the transport is closed"));
             }
         }
     }

@@ -4,9 +4,9 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.queue.Dispatcher;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.internal.util.Stages;
-import dev.rafthttp.raftpb.MessageType;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
@@ -27,7 +27,7 @@ final class StageWatch extends ForwardingCallback {
 
     private static final class Pause {
         final MemberId peer;
-        final MessageType type;
+        final String type;
         final Instant since = Instant.now();
 
         /** Owned by the timer. */
@@ -35,7 +35,7 @@ final class StageWatch extends ForwardingCallback {
 
         Pause(Envelope envelope) {
             peer = envelope.peer();
-            type = envelope.message().getType();
+            type = LogText.type(envelope.message());
         }
     }
 

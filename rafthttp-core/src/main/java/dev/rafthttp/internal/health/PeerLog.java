@@ -12,6 +12,7 @@ import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.internal.util.Scheduler;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerEvent.StreamEnd;
 import java.time.Duration;
@@ -49,8 +50,9 @@ public final class PeerLog implements InternalListener {
         } else if (event instanceof PeerEvent.ProcessFailed failed && failed.lane() != Lane.PIPELINE) {
             // The failure of a posted message is logged with the response.
             String lane = failed.lane().label();
-            messages.warn(
-                    "Raft failed to process {} from peer {} ({} lane)", failed.type(), peer, lane, failed.cause());
+            // A real MsgHup never reaches Raft, so this is protobuf's substitute for an unknown type.
+            Object type = failed.type() == MessageType.MsgHup ? "a message of an unknown type" : failed.type();
+            messages.warn("Raft failed to process {} from peer {} ({} lane)", type, peer, lane, failed.cause());
         } else if (!health.isClosed()) {
             onLinkEvent(event);
         }
@@ -116,9 +118,8 @@ public final class PeerLog implements InternalListener {
     private void warnDropped(PeerEvent.Dropped drop) {
         messages.forReason(drop.reason())
                 .warn(
-                        "dropped {}{} of {} bytes {} peer {} ({} lane): {}{}",
-                        drop.type(),
-                        LogText.ofGroup(drop.group()),
+                        "dropped {} of {} bytes {} peer {} ({} lane): {}{}",
+                        LogText.typeIn(drop.group(), drop.envelope().message()),
                         drop.envelope().message().getSerializedSize(),
                         preposition(drop.direction()),
                         peer,
@@ -133,7 +134,7 @@ public final class PeerLog implements InternalListener {
             messages.forReason(drop.reason())
                     .warn(
                             "rejected {} from member {} to member {} (local member {}, {} stream from peer {}): {}",
-                            LogText.typeIn(drop.group(), drop.type()),
+                            LogText.typeIn(drop.group(), drop.envelope().message()),
                             Long.toHexString(drop.envelope().message().getFrom()),
                             Long.toHexString(drop.envelope().message().getTo()),
                             local,

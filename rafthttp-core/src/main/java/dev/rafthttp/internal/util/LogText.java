@@ -1,7 +1,8 @@
 package dev.rafthttp.internal.util;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.raftpb.Message;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -42,9 +43,21 @@ public final class LogText {
                 : '"' + line.substring(0, QUOTED_CHARACTERS) + "\"…";
     }
 
-    /** Formats a message type and its group, if any: {@code MsgApp of group 7}. */
-    public static String typeIn(long group, MessageType type) {
-        return type + ofGroup(group);
+    /**
+     * Returns the name of a message's type, or its number if the type is unknown. Proto2 stores such a value among the
+     * unknown fields, and {@code getType()} then returns MsgHup.
+     */
+    public static String type(Message message) {
+        List<Long> unknown =
+                message.getUnknownFields().getField(Message.TYPE_FIELD_NUMBER).getVarintList();
+        return unknown.isEmpty()
+                ? message.getType().name()
+                : "type " + Long.toUnsignedString(unknown.get(unknown.size() - 1));
+    }
+
+    /** Formats a message's type and its group, if any: {@code MsgApp of group 7}. */
+    public static String typeIn(long group, Message message) {
+        return type(message) + ofGroup(group);
     }
 
     /** Formats a count and a noun with a regular plural: {@code 1 message}, {@code 2 entries}. */

@@ -384,7 +384,13 @@ class PeerReceiveTest {
         // Message type 99 is undefined.
         Message unknown = Message.parseFrom(new byte[] {0x08, 99});
 
-        receiver.receive(frames(unknown, heartbeat(1)));
+        try (LogLines lines = LogLines.named("dev.rafthttp.internal.health.PeerLog")) {
+            receiver.receive(frames(unknown, heartbeat(1)));
+
+            assertThat(lines.warnings())
+                    .hasSize(enabled ? 0 : 1)
+                    .allMatch(line -> line.startsWith("rejected type 99 "));
+        }
 
         assertThat(harness.raft.processed()).hasSize(enabled ? 2 : 1).endsWith(fromPeer(heartbeat(1)));
         assertThat(receiver.delivered()).isEqualTo(enabled ? 2 : 1);

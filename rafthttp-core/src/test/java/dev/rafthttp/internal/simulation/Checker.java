@@ -154,7 +154,7 @@ final class Checker {
 
         original.link.arrived(message);
         Lane lane = original.lane;
-        saw(LogText.typeIn(Math.min(group, 1), message.getType()) + " on " + lane.label());
+        saw(LogText.typeIn(Math.min(group, 1), message) + " on " + lane.label());
         if (lane != Lane.PIPELINE) {
             Integer before = last.put(
                     new Order(
@@ -224,7 +224,7 @@ final class Checker {
 
     private String describe(int number) {
         Sent original = sent.get(number);
-        return LogText.typeIn(original.group, original.message.getType()) + " number " + number + " from member "
+        return LogText.typeIn(original.group, original.message) + " number " + number + " from member "
                 + original.link.owner.id + " to " + original.link.to;
     }
 

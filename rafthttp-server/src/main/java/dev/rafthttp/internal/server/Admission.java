@@ -20,6 +20,7 @@ import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.server.AdmittedStream.NewStream;
 import dev.rafthttp.internal.server.AdmittedStream.NextBatch;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -219,7 +220,7 @@ final class Admission {
             DropReason reason = violation.get();
             throw new RejectedException(
                     RejectionReason.of(reason),
-                    "invalid " + m.getType() + " (from " + Long.toHexString(m.getFrom()) + ", to "
+                    "invalid " + LogText.type(m) + " (from " + Long.toHexString(m.getFrom()) + ", to "
                             + Long.toHexString(m.getTo()) + ", local member " + config.memberId() + "): "
                             + reason.label());
         }

@@ -18,6 +18,7 @@ import dev.rafthttp.internal.protocol.Messages;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
@@ -211,7 +212,7 @@ final class MessagePost implements ContentReader.Sink {
                 ? new RejectedException(RejectionReason.POST_CLOSING, "Raft is closing: " + cause.getMessage(), cause)
                 : new RejectedException(
                         RejectionReason.POST_NOT_PROCESSED,
-                        "Raft failed to process " + message.getType() + ": " + Failures.brief(cause),
+                        "Raft failed to process " + LogText.type(message) + ": " + Failures.brief(cause),
                         cause);
     }
 }

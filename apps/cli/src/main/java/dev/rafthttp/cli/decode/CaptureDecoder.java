@@ -15,6 +15,7 @@ import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.Compression;
@@ -154,7 +155,7 @@ final class CaptureDecoder implements AutoCloseable {
         }
 
         private boolean emit(long group, Message message) {
-            checkType(message.getType());
+            checkType(LogText.type(message));
             listener.message(frameOffset, frames.offset() - frameOffset, group, message);
             frameOffset = frames.offset();
             return !snapshot;
@@ -162,13 +163,13 @@ final class CaptureDecoder implements AutoCloseable {
 
         @Override
         public void linkHeartbeat() {
-            checkType(MessageType.MsgHeartbeat);
+            checkType(MessageType.MsgHeartbeat.name());
             listener.linkHeartbeat(frameOffset, frames.offset() - frameOffset);
             frameOffset = frames.offset();
         }
 
-        private void checkType(MessageType type) {
-            if (snapshot && type != MessageType.MsgSnap) {
+        private void checkType(String type) {
+            if (snapshot && !type.equals(MessageType.MsgSnap.name())) {
                 throw new CorruptFrameException(0, "expected MsgSnap, but got " + type);
             }
         }

@@ -4,8 +4,8 @@ import dev.rafthttp.Direction;
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.extension.Interceptor;
-import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.internal.util.LogText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -112,7 +112,7 @@ public final class FaultInjector implements Interceptor, AutoCloseable {
     public CompletionStage<Void> intercept(Chain chain) {
         List<ActiveRule> rules = active.rules();
         if (!rules.isEmpty()) {
-            String type = MessageText.type(chain.message().message());
+            String type = LogText.type(chain.message().message());
             for (ActiveRule rule : rules) {
                 if (rule.fires(chain.message(), type, chain.lane())) {
                     return apply(rule, chain);
@@ -125,7 +125,7 @@ public final class FaultInjector implements Interceptor, AutoCloseable {
     /** Only drop and cut rules apply to a snapshot. */
     @Override
     public Optional<Rejection> interceptSnapshot(RoutedMessage snapshot, Direction direction) {
-        String type = MessageText.type(snapshot.message());
+        String type = LogText.type(snapshot.message());
         for (ActiveRule rule : active.rules()) {
             FaultAction action = rule.rule().action();
             if ((action == FaultAction.DROP || action == FaultAction.CUT)

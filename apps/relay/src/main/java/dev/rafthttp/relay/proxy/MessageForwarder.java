@@ -21,6 +21,7 @@ import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.snapshot.SnapshotRejectedException;
 import dev.rafthttp.internal.snapshot.SnapshotSender;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -90,7 +91,11 @@ final class MessageForwarder implements SnapshotFileCallback {
         }
         counts.dropped(message.getType(), "malformed");
         malformedLog.warn(
-                "dropped {} from member {} to member {}: {}", message.getType(), envelope.peer(), proxied, MALFORMED);
+                "dropped {} from member {} to member {}: {}",
+                LogText.type(message),
+                envelope.peer(),
+                proxied,
+                MALFORMED);
         return false;
     }
 

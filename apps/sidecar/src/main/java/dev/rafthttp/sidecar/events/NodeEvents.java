@@ -8,8 +8,9 @@ import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.RateLimitedLogger;
-import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.peers.MemberNames;
 import java.util.EnumMap;
 import java.util.Map;
@@ -87,7 +88,7 @@ public final class NodeEvents {
     /** Counts, logs and reports a message that the sidecar dropped before passing it to the transport. */
     public void unsent(RoutedMessage routed, DropReason reason, String error) {
         unsent.computeIfAbsent(reason, any -> new LongAdder()).increment();
-        String type = routed.message().getSerializedSize() == 0 ? "message" : MessageText.type(routed.message());
+        String type = routed.message().getSerializedSize() == 0 ? "message" : LogText.type(routed.message());
         drops.add(reason, new Drop(type, routed.from(), routed.to(), routed.group(), error), later);
         dropLog.forReason(reason)
                 .warn(
@@ -99,8 +100,8 @@ public final class NodeEvents {
     }
 
     /** Reports a message that the transport has dropped, counted and logged. */
-    public void dropped(MemberId peer, long group, MessageType type, DropReason reason, String error) {
-        drops.add(reason, new Drop(type.name(), member.value(), peer.value(), group, error), later);
+    public void dropped(MemberId peer, long group, Message message, DropReason reason, String error) {
+        drops.add(reason, new Drop(LogText.type(message), member.value(), peer.value(), group, error), later);
     }
 
     private void publish(DropReason reason, long count, long total, Drop last) {

@@ -9,7 +9,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.extension.Interceptor;
-import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
@@ -250,8 +249,8 @@ public final class Outgoing {
             case WRONG_LANE ->
                 message.getType() == MessageType.MsgSnap
                         ? "a MsgSnap must be sent as a snapshot, on a connection of its own"
-                        : "the message type is " + MessageText.type(message) + ", not MsgSnap";
-            default -> "cannot send " + MessageText.type(message) + " to a peer: it is a local message type";
+                        : "the message type is " + LogText.type(message) + ", not MsgSnap";
+            default -> "cannot send " + LogText.type(message) + " to a peer: it is a local message type";
         };
     }
 

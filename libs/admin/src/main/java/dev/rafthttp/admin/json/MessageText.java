@@ -1,11 +1,11 @@
 package dev.rafthttp.admin.json;
 
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
-import java.util.List;
 
 /**
  * Formats a message as a single human-readable line with aligned columns. See {@link MessageJson} for the
@@ -49,7 +49,7 @@ public final class MessageText {
                 .formatted(
                         id(routed.from()),
                         id(routed.to()),
-                        type(message),
+                        LogText.type(message),
                         Long.toUnsignedString(message.getTerm()),
                         Long.toUnsignedString(index),
                         message.getEntriesCount(),
@@ -60,18 +60,6 @@ public final class MessageText {
                 ? line + "  group " + Long.toUnsignedString(routed.group()) + "  replicas "
                         + Long.toUnsignedString(message.getFrom()) + " → " + Long.toUnsignedString(message.getTo())
                 : line;
-    }
-
-    /**
-     * Returns the name of the message type, or its number if the type is unknown. Proto2 stores unknown enum values in
-     * the unknown field set.
-     */
-    public static String type(Message message) {
-        List<Long> unknown =
-                message.getUnknownFields().getField(Message.TYPE_FIELD_NUMBER).getVarintList();
-        return unknown.isEmpty()
-                ? message.getType().name()
-                : "type " + Long.toUnsignedString(unknown.get(unknown.size() - 1));
     }
 
     private static String id(long value) {

@@ -1,8 +1,8 @@
 package dev.rafthttp.admin.tap;
 
 import dev.rafthttp.admin.http.PathId;
-import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -70,6 +70,6 @@ record TapFilter(
         return (from.isEmpty() || from.getAsLong() == routed.from())
                 && (to.isEmpty() || to.getAsLong() == routed.to())
                 && (group.isEmpty() || group.getAsLong() == routed.group())
-                && (type == null || type.name().equals(MessageText.type(routed.message())));
+                && (type == null || type.name().equals(LogText.type(routed.message())));
     }
 }
