@@ -146,4 +146,12 @@ class MetricsTest extends SidecarPair {
         await().atMost(AWAIT_TIMEOUT)
                 .untilAsserted(() -> assertThat(metrics(nodeA) + metrics(nodeB)).contains(queried));
     }
+
+    /** Without a custom value, Grafana expands "All" to the instances that the variable's query has found. */
+    @Test
+    void shouldLimitGrafanaDashboardToInstancesOfRafthttp() throws Exception {
+        assertThat(Files.readString(Checkout.resolve("docs/grafana/rafthttp.json")))
+                .contains("label_values(rafthttp_")
+                .doesNotContain("allValue");
+    }
 }
