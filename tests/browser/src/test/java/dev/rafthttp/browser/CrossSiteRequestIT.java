@@ -3,6 +3,7 @@ package dev.rafthttp.browser;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.microsoft.playwright.Page;
 import com.sun.net.httpserver.HttpServer;
 import dev.rafthttp.admin.http.ApiServer;
 import dev.rafthttp.admin.http.RejectionLog;
@@ -67,6 +68,7 @@ class CrossSiteRequestIT {
     /** Returns a page that sends three requests and sets its title once all have completed. */
     private String page() {
         return """
+            <a href="API/">Dashboard</a>
             <iframe name="frame"></iframe>
             <form method="post" action="API/v1/form" target="frame" enctype="text/plain"><input name="a"></form>
             <script>
@@ -85,12 +87,30 @@ class CrossSiteRequestIT {
             """.replace("API", url.toString());
     }
 
-    private void browse() {
+    private void visitPage(Chromium browser) {
         // Browsers treat localhost and 127.0.0.1 as different sites.
-        String page = "http://localhost:" + pages.getAddress().getPort() + "/page";
+        browser.page().navigate("http://localhost:" + pages.getAddress().getPort() + "/page");
+        assertThat(browser.page()).hasTitle("done");
+    }
+
+    private void browse() {
         try (Chromium browser = new Chromium()) {
-            browser.page().navigate(page);
-            assertThat(browser.page()).hasTitle("done");
+            visitPage(browser);
+        }
+    }
+
+    @Test
+    void shouldOpenDashboardWhenUserFollowsLink() throws Exception {
+        try (ApiServer server = new ApiServer(url, Optional.empty(), Optional.empty(), api);
+                Chromium browser = new Chromium()) {
+            server.start();
+            visitPage(browser);
+
+            Page page = browser.page();
+            assertThat(page.waitForResponse(url + "/", () -> page.click("a")).status())
+                    .isEqualTo(200);
+
+            page.waitForCondition(() -> reached.contains("GET /v1/status"));
         }
     }
 

@@ -6,6 +6,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
@@ -90,10 +91,17 @@ final class WebGuard extends Handler.Wrapper {
             return "cross-origin requests are not allowed (Origin \"" + origin + "\")";
         }
         String site = request.getHeaders().get(SEC_FETCH_SITE);
-        if (site != null && !OWN_SITES.contains(lower(site))) {
+        if (site != null && !OWN_SITES.contains(lower(site)) && !isLinkToDashboard(request)) {
             return "cross-site requests are not allowed (" + SEC_FETCH_SITE + " \"" + site + "\")";
         }
         return null;
+    }
+
+    /** The dashboard's page is a static file, and the page that links to it can neither read nor frame it. */
+    private static boolean isLinkToDashboard(Request request) {
+        return HttpMethod.GET.is(request.getMethod())
+                && "/".equals(Request.getPathInContext(request))
+                && request.getHeaders().contains("Sec-Fetch-Mode", "navigate");
     }
 
     private static String authority(Request request) {

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the {@code Host}, {@code Origin} and {@code Sec-Fetch-Site} checks. */
@@ -134,5 +135,22 @@ class WebGuardTest {
         assertThat(respond("Host: sidecar.internal", "Authorization: Bearer secret", "Origin: http://evil.example"))
                 .startsWith("HTTP/1.1 403 ");
         assertThat(respond("Host: sidecar.internal")).startsWith("HTTP/1.1 401 ");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "GET /, navigate, 200",
+        "GET /, no-cors, 403",
+        "POST /, navigate, 403",
+        "GET /v1/status, navigate, 403",
+        "GET /dashboard/api.js, no-cors, 403"
+    })
+    void shouldAcceptOnlyLinkToDashboardFromAnotherSite(String request, String mode, int status) throws Exception {
+        server.start();
+
+        String headers = "Host: localhost\nSec-Fetch-Site: cross-site\nSec-Fetch-Mode: " + mode;
+        assertThat(RawConnection.exchange(url, request + " HTTP/1.0\n" + headers + "\n\n"))
+                .startsWith("HTTP/1.1 " + status);
+        assertThat(reached).hasValue(0);
     }
 }
