@@ -44,19 +44,8 @@ paths:
             empty line. The JSON is an Event, on one line.
           content:
             text/event-stream:
-              # OpenAPI 3.2's keyword for the schema of each event. Readers of 3.1 ignore it.
-              itemSchema:
-                type: object
-                required: [id, event, data]
-                additionalProperties: false
-                properties:
-                  id: {$ref: "#/components/schemas/EventId"}
-                  event:
-                    type: string
-                  data:
-                    type: string
-                    contentMediaType: application/json
-                    contentSchema: {$ref: "#/components/schemas/Event"}
+              schema:
+                type: string
         "400": {$ref: "#/components/responses/Error"}
         "503": {$ref: "#/components/responses/Error"}
         default: {$ref: "#/components/responses/Rejected"}
@@ -257,7 +246,7 @@ components:
     Rejected:
       description: |
         Possible for any request. 401, with `WWW-Authenticate`: the token is missing or wrong. 403: a web page of
-        another site caused the request or, without a token, its `Host` is not loopback. 405, with `Allow`: the path
+        another site caused the request, other than by a link to the dashboard, or, without a token, its `Host` is not loopback. 405, with `Allow`: the path
         does not support this method.
       content:
         application/json:
@@ -822,7 +811,7 @@ components:
           type: string
     Status:
       type: object
-      required: [member, cluster, run, maxMessageBytes, problems, raft, node, rejectedApiRequests, rejectedPeerConnections, rejectedPeerRequests, learners, removedMembers, peers]
+      required: [member, cluster, run, maxMessageBytes, problems, raft, node, names, dropped, rejectedApiRequests, rejectedPeerConnections, rejectedPeerRequests, learners, removedMembers, peers]
       additionalProperties: false
       properties:
         member: {$ref: "#/components/schemas/Id"}
@@ -860,6 +849,14 @@ components:
             merged:
               description: The node's messages that were merged with an earlier one, by type. No lane counts them.
               $ref: "#/components/schemas/Counts"
+        names:
+          description: The display names of current and recently removed members, by ID.
+          type: object
+          additionalProperties:
+            type: string
+        dropped:
+          description: The number of messages to peers that were dropped in this run, including those to removed peers.
+          $ref: "#/components/schemas/Count"
         rejectedApiRequests:
           description: Rejected requests to this API, by response status.
           type: object
@@ -892,12 +889,20 @@ components:
     Raft:
       description: Raft state inferred from the observed messages (docs/reference/raft-status.md). Unknown values are absent. The fields from `state` to `followers` describe group 0.
       type: object
-      required: [state, followers, unreachable, elections, outages]
+      required: [time, state, followers, unreachable, withoutNode, elections, outages]
       additionalProperties: false
       properties:
+        time:
+          description: When the status was computed.
+          $ref: "#/components/schemas/Time"
         state:
           type: string
           enum: [unknown, led, quiet, leaderless]
+        stale:
+          description: >-
+            Present and true if no leader has confirmed the state in the last 10 s, or since the node attached. The
+            leader, the commit index and the followers are then the last known ones, and the quorum is an upper bound.
+          type: boolean
         uninterpreted:
           description: The number of messages observed, if none of them revealed any Raft state.
           $ref: "#/components/schemas/Count"
@@ -908,7 +913,7 @@ components:
           description: The previous leader, while `leader` is absent.
           $ref: "#/components/schemas/Id"
         silentSeconds:
-          description: The time since the last message from a leader. Present only while there is no leader.
+          description: The time since the last message from a leader. Absent in the state `led`.
           $ref: "#/components/schemas/NonNegative"
         term: {$ref: "#/components/schemas/Count"}
         commit: {$ref: "#/components/schemas/Count"}
@@ -919,6 +924,9 @@ components:
           type: array
           items: {$ref: "#/components/schemas/RaftFollower"}
         unreachable: {$ref: "#/components/schemas/Ids"}
+        withoutNode:
+          description: This member, while no node is attached.
+          $ref: "#/components/schemas/Ids"
         elections:
           description: The latest 32 across all groups, newest first.
           type: array
@@ -962,18 +970,22 @@ components:
     RaftElection:
       description: All campaigns in a group until a leader is established.
       type: object
-      required: [group, started, outcome, transfer, term, campaigns]
+      required: [group, outcome, transfer, term, campaigns]
       additionalProperties: false
       properties:
         group: {$ref: "#/components/schemas/Uint64"}
-        started: {$ref: "#/components/schemas/Time"}
+        started:
+          description: Absent, like `ended` and `initiator`, if the winner's vote request was not observed.
+          $ref: "#/components/schemas/Time"
         ended: {$ref: "#/components/schemas/Time"}
         outcome:
-          description: The election `failed` if the previous leader kept its term.
+          description: >-
+            The election `failed` if the previous leader kept its term. The outcome is `unknown` if the messages
+            stopped before there was one.
           type: string
-          enum: [open, won, failed]
+          enum: [open, won, failed, unknown]
         initiator:
-          description: The first candidate. Absent if no vote request was observed.
+          description: The first candidate.
           $ref: "#/components/schemas/Id"
         transfer:
           description: Whether the leader had asked the initiator to take over.
@@ -997,10 +1009,13 @@ components:
       properties:
         member: {$ref: "#/components/schemas/Id"}
         from:
-          description: The members that could not reach it.
+          description: The members that could not reach it. Empty for a period in which this sidecar had no node.
           $ref: "#/components/schemas/Ids"
         started: {$ref: "#/components/schemas/Time"}
         ended: {$ref: "#/components/schemas/Time"}
+        removed:
+          description: Present and true if the outage ended because the member was removed.
+          type: boolean
         interruptions:
           description: The number of disconnects in quick succession.
           $ref: "#/components/schemas/Count"
@@ -1016,7 +1031,7 @@ components:
           description: The number of groups with traffic in the last five minutes.
           $ref: "#/components/schemas/Count"
         states:
-          description: How many groups are `led`, `quiet` and `leaderless`.
+          description: How many groups are `led`, `quiet`, `leaderless` and `unknown`.
           $ref: "#/components/schemas/Counts"
         untrackedMessages:
           description: Messages that were not observed, because the limit of 20,000 tracked groups was reached.

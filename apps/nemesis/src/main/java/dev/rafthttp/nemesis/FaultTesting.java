@@ -3,6 +3,7 @@ package dev.rafthttp.nemesis;
 import dev.rafthttp.Direction;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.api.Instruments;
+import dev.rafthttp.admin.diagnosis.Diagnosis;
 import dev.rafthttp.admin.extension.Endpoints;
 import dev.rafthttp.admin.extension.Extension;
 import dev.rafthttp.admin.extension.Interceptor;
@@ -133,6 +134,11 @@ public final class FaultTesting implements Interceptor, Endpoints {
     @Override
     public List<Collector> metrics() {
         return safety.map(SafetyWatch::metric).stream().toList();
+    }
+
+    @Override
+    public void addTo(Diagnosis diagnosis) {
+        faults.ifPresent(injector -> injector.addTo(diagnosis));
     }
 
     @Override

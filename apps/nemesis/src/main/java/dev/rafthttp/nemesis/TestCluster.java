@@ -94,6 +94,7 @@ public final class TestCluster implements AutoCloseable {
             String run,
             List<Problem> problems,
             RaftStatus raft,
+            long dropped,
             List<MemberStatus> members) {}
 
     private record MemberStatus(MemberId id, String name, boolean attached, List<PeerDocument> peers) {}
@@ -224,10 +225,16 @@ public final class TestCluster implements AutoCloseable {
                 members.add(
                         new MemberStatus(member.id, member.name, sidecars.get(i).isAttached(), peers));
             }
-            List<Problem> problems =
-                    new Diagnosis(id -> names.getOrDefault(id, id.toString())).problems(raft, transports);
+            Diagnosis diagnosis = new Diagnosis(id -> names.getOrDefault(id, id.toString()));
+            testing.addTo(diagnosis);
             return new Status(
-                    description.cluster, "test-cluster", instruments.events().run(), problems, raft, members);
+                    description.cluster,
+                    "test-cluster",
+                    instruments.events().run(),
+                    diagnosis.problems(raft, transports),
+                    raft,
+                    sidecars.stream().mapToLong(Sidecar::droppedMessages).sum(),
+                    members);
         }
 
         @Override

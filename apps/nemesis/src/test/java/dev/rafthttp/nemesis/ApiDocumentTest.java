@@ -342,4 +342,14 @@ class ApiDocumentTest extends FaultTestingPair {
                         .as(reference)
                         .isFalse());
     }
+
+    @Test
+    void shouldDescribeContentOnlyWithKeywordsOfDeclaredVersion() {
+        assertThat(document.get("openapi").asText()).startsWith("3.1.");
+        assertThat(document.findValues("content"))
+                .isNotEmpty()
+                .allSatisfy(content -> content.forEach(mediaType -> assertThat(mediaType.fieldNames())
+                        .toIterable()
+                        .isSubsetOf("schema", "example", "examples", "encoding")));
+    }
 }

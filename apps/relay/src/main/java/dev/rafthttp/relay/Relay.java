@@ -9,6 +9,7 @@ import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.admin.config.Storage;
 import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.state.Directories;
+import dev.rafthttp.admin.state.SnapshotSpace;
 import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.internal.util.Interrupts;
@@ -74,6 +75,7 @@ public final class Relay implements Service {
                 member -> memberLists.identify(member, topology.cluster()),
                 options.discovery().isPresent(),
                 System::nanoTime);
+        StagingDirectory snapshots = openSnapshotDirectory();
         proxies = new MemberProxies(
                 options.topology(),
                 traffic,
@@ -81,7 +83,7 @@ public final class Relay implements Service {
                 threads,
                 options.shutdownGrace(),
                 options.transport(),
-                openSnapshotDirectory(),
+                snapshots,
                 verifier);
         membership = read();
         watcher = options.discovery()
@@ -93,17 +95,18 @@ public final class Relay implements Service {
                         memberLists,
                         verifier,
                         proxies::takeUnknownSender));
-        String run = instruments.events().run();
         api = new AdminApi(
                 options.api(),
                 instruments,
                 new RelayStatus(
                         options.topology(),
                         membership,
+                        names,
                         this::unrouted,
                         proxies,
                         traffic,
-                        run,
+                        new SnapshotSpace(snapshots),
+                        instruments,
                         options.transport().maxMessageBytes()),
                 ServerVersion.DEFAULT,
                 new MembersApi(options.topology(), membership, id -> watcher.flatMap(cluster -> cluster.nameOf(id))),

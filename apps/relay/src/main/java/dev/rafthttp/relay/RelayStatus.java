@@ -5,10 +5,12 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.TlsStatus;
 import dev.rafthttp.admin.api.AdminApi;
+import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.diagnosis.Diagnosis;
 import dev.rafthttp.admin.diagnosis.Problem;
 import dev.rafthttp.admin.json.PeerDocument;
 import dev.rafthttp.admin.raft.RaftStatus;
+import dev.rafthttp.admin.state.SnapshotSpace;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.MemberProxy;
@@ -23,25 +25,31 @@ import io.prometheus.metrics.model.registry.Collector;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Supplies the relay's status and metrics to the admin API. Thread-safe. */
 final class RelayStatus implements AdminApi.Subject {
     private final Topology topology;
     private final Membership membership;
+    private final Map<MemberId, String> allNames;
     private final Supplier<List<Unrouted>> unrouted;
     private final MemberProxies proxies;
     private final Traffic traffic;
-    private final String run;
+    private final SnapshotSpace snapshotSpace;
+    private final Instruments instruments;
     private final int maxMessageBytes;
 
     /**
      * The response body of {@code GET /v1/status}.
      *
      * @param form the deployment mode: {@code alone} or {@code uplink}
+     * @param names the names of current and former members
+     * @param dropped the total number of dropped messages, including those of former members
      * @param decodeErrors the total number of undecodable posts and snapshots
      * @param corrupt the total number of streams closed because of invalid framing
      * @param rejectedApiRequests the number of rejected API requests, by status code
@@ -58,6 +66,8 @@ final class RelayStatus implements AdminApi.Subject {
             List<MemberDocument> members,
             List<Unrouted> unrouted,
             List<Removal> removed,
+            Map<MemberId, String> names,
+            long dropped,
             long decodeErrors,
             long corrupt,
             Map<Integer, Long> rejectedApiRequests,
@@ -81,6 +91,13 @@ final class RelayStatus implements AdminApi.Subject {
                     counts.inDoubtSum(),
                     counts.types());
         }
+
+        long dropped() {
+            return types.values().stream()
+                    .flatMap(type -> type.dropped().values().stream())
+                    .mapToLong(Long::longValue)
+                    .sum();
+        }
     }
 
     private record ProxyStatus(
@@ -103,27 +120,34 @@ final class RelayStatus implements AdminApi.Subject {
         }
     }
 
-    /** @param run the run ID, which also appears in events */
+    /** @param allNames a live view of the names of current and former members */
     RelayStatus(
             Topology topology,
             Membership membership,
+            Map<MemberId, String> allNames,
             Supplier<List<Unrouted>> unrouted,
             MemberProxies proxies,
             Traffic traffic,
-            String run,
+            SnapshotSpace snapshotSpace,
+            Instruments instruments,
             int maxMessageBytes) {
         this.topology = topology;
         this.membership = membership;
+        this.allNames = allNames;
         this.unrouted = unrouted;
         this.proxies = proxies;
         this.traffic = traffic;
-        this.run = run;
+        this.snapshotSpace = snapshotSpace;
+        this.instruments = instruments;
         this.maxMessageBytes = maxMessageBytes;
     }
 
     @Override
     public List<Collector> metrics() {
-        return RelayMetrics.of(membership, unrouted, traffic, proxies);
+        return Stream.concat(
+                        RelayMetrics.of(membership, unrouted, traffic, proxies).stream(),
+                        snapshotSpace.metrics().stream())
+                .toList();
     }
 
     @Override
@@ -169,13 +193,15 @@ final class RelayStatus implements AdminApi.Subject {
                 topology.cluster(),
                 topology.local().isPresent() ? "uplink" : "alone",
                 topology.local(),
-                run,
+                instruments.events().run(),
                 maxMessageBytes,
                 problems(raft, withoutRoute, tls),
                 raft,
                 membership.documents(),
                 withoutRoute,
                 proxies.removed(),
+                new TreeMap<>(allNames),
+                traffic.forgottenDrops() + sum(directions, others, Counts::dropped),
                 sum(directions, others, Counts::decodeErrors),
                 sum(directions, others, Counts::corrupt),
                 rejectedApiRequests,
@@ -189,6 +215,8 @@ final class RelayStatus implements AdminApi.Subject {
         Diagnosis diagnosis = new Diagnosis(member -> names.getOrDefault(member, member.toString()));
         withoutRoute.forEach(member -> diagnosis.unrouted(member.id(), member.name(), member.reason()));
         diagnosis.tls(tls);
+        snapshotSpace.addTo(diagnosis);
+        instruments.extension().endpoints().addTo(diagnosis);
         return diagnosis.problems(
                 raft, proxies.all().stream().map(MemberProxy::status).toList());
     }

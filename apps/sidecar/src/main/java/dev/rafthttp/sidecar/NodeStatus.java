@@ -13,6 +13,7 @@ import dev.rafthttp.admin.diagnosis.Problem;
 import dev.rafthttp.admin.json.PeerDocument;
 import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.admin.raft.RaftStatus;
+import dev.rafthttp.admin.state.SnapshotSpace;
 import dev.rafthttp.sidecar.events.NodeEvents;
 import dev.rafthttp.sidecar.events.SendFailures;
 import dev.rafthttp.sidecar.peers.MemberNames;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 
 /** Collects the sidecar's status for {@code GET /v1/status} and {@code /metrics}. Thread-safe. */
 final class NodeStatus implements AdminApi.Subject {
@@ -32,6 +34,7 @@ final class NodeStatus implements AdminApi.Subject {
     private final Peers peers;
     private final NodeEvents events;
     private final SendFailures failures;
+    private final SnapshotSpace snapshotSpace;
     private final Instruments instruments;
     private final MemberNames names;
     private final int maxMessageBytes;
@@ -39,6 +42,8 @@ final class NodeStatus implements AdminApi.Subject {
     /**
      * The status document.
      *
+     * @param names the names of current and former members
+     * @param dropped the number of dropped messages to current and former peers
      * @param rejectedApiRequests rejected API requests, by HTTP status
      * @param rejectedPeerConnections rejected connections on the peer port, by reason
      * @param rejectedPeerRequests rejected requests on the peer port, by HTTP status
@@ -53,6 +58,8 @@ final class NodeStatus implements AdminApi.Subject {
             List<Problem> problems,
             RaftStatus raft,
             Node node,
+            Map<MemberId, String> names,
+            long dropped,
             Map<Integer, Long> rejectedApiRequests,
             Map<String, Long> rejectedPeerConnections,
             Map<Integer, Long> rejectedPeerRequests,
@@ -76,6 +83,7 @@ final class NodeStatus implements AdminApi.Subject {
             NodeCallback.Node node,
             NodeEvents events,
             SendFailures failures,
+            SnapshotSpace snapshotSpace,
             Instruments instruments,
             MemberNames names,
             int maxMessageBytes) {
@@ -84,6 +92,7 @@ final class NodeStatus implements AdminApi.Subject {
         this.peers = node.peers();
         this.events = events;
         this.failures = failures;
+        this.snapshotSpace = snapshotSpace;
         this.instruments = instruments;
         this.names = names;
         this.maxMessageBytes = maxMessageBytes;
@@ -132,6 +141,8 @@ final class NodeStatus implements AdminApi.Subject {
         status.removed().ifPresent(diagnosis::removed);
         diagnosis.tls(tls);
         failures.addTo(diagnosis);
+        snapshotSpace.addTo(diagnosis);
+        instruments.extension().endpoints().addTo(diagnosis);
         peers.missing().forEach(diagnosis::missingPeer);
         if (!node.attached()) {
             diagnosis.noNode();
@@ -146,6 +157,8 @@ final class NodeStatus implements AdminApi.Subject {
                 diagnosis.problems(observed, List.of(status)),
                 observed,
                 node,
+                names.includingFormer(),
+                failures.droppedMessages(),
                 rejectedApiRequests,
                 transport.rejectedConnections(),
                 transport.rejectedRequests(),
@@ -158,6 +171,11 @@ final class NodeStatus implements AdminApi.Subject {
 
     @Override
     public List<Collector> metrics() {
+        return Stream.concat(nodeMetrics().stream(), snapshotSpace.metrics().stream())
+                .toList();
+    }
+
+    private List<Collector> nodeMetrics() {
         return List.of(
                 Collectors.gauge(
                         "rafthttp_node_attached",

@@ -13,6 +13,7 @@ import dev.rafthttp.admin.http.FieldLimit;
 import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.state.Directories;
+import dev.rafthttp.admin.state.SnapshotSpace;
 import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.internal.net.UrlHost;
@@ -193,7 +194,7 @@ public final class Sidecar implements Service {
         return new NodeCallback.Node(
                 peers,
                 new Attachment(
-                        member, internals, peers, outgoing, incoming, sessionThreads, environment.clock, sessions),
+                        member, internals, peers, outgoing, incoming, sessionThreads, environment.clock, instruments),
                 new OutgoingSnapshots(internals, outgoing, snapshots, progress, sessionThreads));
     }
 
@@ -209,7 +210,15 @@ public final class Sidecar implements Service {
         AdminApi created = new AdminApi(
                 options.api(),
                 instruments,
-                new NodeStatus(transport, node, events, failures, instruments, names, maxMessageBytes),
+                new NodeStatus(
+                        transport,
+                        node,
+                        events,
+                        failures,
+                        new SnapshotSpace(snapshots),
+                        instruments,
+                        names,
+                        maxMessageBytes),
                 cluster.version(),
                 new SessionApi(
                         options.member(),
@@ -288,6 +297,11 @@ public final class Sidecar implements Service {
 
     public TransportStatus transportStatus() {
         return transport.status();
+    }
+
+    /** Returns the number of messages to current and former peers that were dropped. */
+    public long droppedMessages() {
+        return failures.droppedMessages();
     }
 
     @Override

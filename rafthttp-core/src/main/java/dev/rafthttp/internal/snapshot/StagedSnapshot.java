@@ -110,6 +110,7 @@ public final class StagedSnapshot {
     private SnapshotSource source(Runnable onClose) throws IOException {
         FileChannel data = channel();
         long bytes = data.size();
+        directory.stored(bytes);
         return new SnapshotSource() {
             @Override
             public long size() {

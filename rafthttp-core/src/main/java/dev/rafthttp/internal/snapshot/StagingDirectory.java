@@ -16,6 +16,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,13 +28,16 @@ import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Owns the directory of a {@link SnapshotReceiver}: creates it when needed, and enforces its space limit for all
@@ -62,6 +66,16 @@ public final class StagingDirectory {
 
     @GuardedBy("this") private final Set<Path> inUse = new HashSet<>();
 
+    private final AtomicReference<@Nullable Shortage> shortage = new AtomicReference<>();
+
+    /**
+     * A rejection of a snapshot for lack of space.
+     *
+     * @param nanoTime when it happened, by {@link System#nanoTime}
+     * @param neededBytes the part of the snapshot that did not fit, as far as it was known
+     */
+    public record Shortage(long nanoTime, long neededBytes, long availableBytes) {}
+
     private record Unused(Path path, long sender, long group, long bytes, Instant modified) {}
 
     public StagingDirectory(SnapshotReceiver receiver) {
@@ -72,7 +86,25 @@ public final class StagingDirectory {
         return callReceiver("directory", () -> Objects.requireNonNull(receiver.directory(), "it returned null"));
     }
 
-    private long freeBytes() throws IOException {
+    /** Returns the size of all files in the directory. */
+    public long usedBytes() throws IOException {
+        return SafeFiles.list(root()).values().stream()
+                .mapToLong(BasicFileAttributes::size)
+                .sum();
+    }
+
+    /** Returns the last rejection for lack of space, unless a snapshot that large has been stored since. Never blocks. */
+    public Optional<Shortage> shortage() {
+        return Optional.ofNullable(shortage.get());
+    }
+
+    /** Records that a snapshot has been stored completely. */
+    void stored(long bytes) {
+        shortage.updateAndGet(last -> last == null || last.neededBytes <= bytes ? null : last);
+    }
+
+    /** See {@link SnapshotReceiver#freeBytes}. */
+    public long freeBytes() throws IOException {
         return callReceiver("freeBytes", receiver::freeBytes);
     }
 
@@ -189,10 +221,12 @@ public final class StagingDirectory {
                 free = freeBytes();
             }
             if (free < needed) {
+                long available = isEnough ? free : free + reclaimable;
+                shortage.set(new Shortage(System.nanoTime(), needed, available));
                 throw new SnapshotRejectedException(
                         RejectionReason.INSUFFICIENT_STORAGE,
                         "not enough disk space or quota: " + Long.toUnsignedString(bytes) + " more bytes needed, "
-                                + (isEnough ? free : free + reclaimable) + " available");
+                                + available + " available");
             }
         }
         return Math.min(free, STRIDE_BYTES);

@@ -3,6 +3,7 @@ package dev.rafthttp.cli.options;
 import static dev.rafthttp.cli.options.TestingOptions.CHECK_SAFETY;
 import static dev.rafthttp.cli.options.TestingOptions.ENABLE_FAULTS;
 
+import dev.rafthttp.admin.diagnosis.Diagnosis;
 import dev.rafthttp.admin.extension.Endpoints;
 import dev.rafthttp.admin.extension.MemberDirectory;
 import dev.rafthttp.admin.http.Json;
@@ -58,6 +59,11 @@ record DisabledEndpoints(Endpoints enabled) implements Endpoints {
     @Override
     public List<Collector> metrics() {
         return enabled.metrics();
+    }
+
+    @Override
+    public void addTo(Diagnosis diagnosis) {
+        enabled.addTo(diagnosis);
     }
 
     @Override

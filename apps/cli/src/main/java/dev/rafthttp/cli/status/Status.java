@@ -24,6 +24,8 @@ record Status(
 
     record Raft(
             String state,
+            boolean stale,
+            double silentSeconds,
             @Nullable String leader,
             @Nullable Long term,
             @Nullable Long commit,
@@ -31,6 +33,7 @@ record Status(
             @Nullable Quorum quorum,
             List<Follower> followers,
             List<String> unreachable,
+            @Nullable List<String> withoutNode,
             List<Election> elections,
             @Nullable Groups groups) {}
 
@@ -40,7 +43,7 @@ record Status(
             String member, boolean responding, @Nullable Long match, long lagEntries, double lagSeconds) {}
 
     record Election(
-            String started,
+            @Nullable String started,
             String outcome,
             @Nullable String initiator,
             @Nullable String winner,

@@ -64,7 +64,7 @@ final class StatusReport {
     }
 
     private String healthy() {
-        return raft.leader() == null
+        return raft.leader() == null || raft.stale()
                 ? "No problems detected"
                 : "No problems detected; the leader is " + name(raft.leader());
     }
@@ -80,17 +80,22 @@ final class StatusReport {
         summary.put("cluster", status.cluster() + ", seen by " + observer());
         summary.put(
                 "leader",
-                raft.leader() != null ? name(raft.leader()) : raft.state().equals("leaderless") ? "none" : "unknown");
+                raft.leader() != null
+                        ? name(raft.leader()) + staleness()
+                        : raft.state().equals("leaderless") ? "none" : "unknown");
         if (raft.term() != null) {
             summary.put("term", raft.term().toString());
         }
         if (raft.commit() != null) {
             summary.put(
                     "commit",
-                    raft.commit() + ", " + LogText.count(Math.round(raft.commitsPerSecond()), "entry") + "/s");
+                    raft.commit()
+                            + (raft.stale()
+                                    ? staleness()
+                                    : ", " + LogText.count(Math.round(raft.commitsPerSecond()), "entry") + "/s"));
         }
         if (raft.quorum() != null) {
-            summary.put("quorum", quorum(raft.quorum()));
+            summary.put("quorum", quorum(raft.quorum()) + staleness());
         }
         if (raft.groups() != null) {
             summary.put(
@@ -103,6 +108,10 @@ final class StatusReport {
         return summary.entrySet().stream()
                 .map(field -> List.of(field.getKey(), field.getValue()))
                 .toList();
+    }
+
+    private String staleness() {
+        return raft.stale() ? " (stale for " + seconds(raft.silentSeconds()) + ")" : "";
     }
 
     private String observer() {
@@ -128,14 +137,15 @@ final class StatusReport {
         String outcome = switch (last.outcome()) {
             case "open" -> "no winner yet after " + LogText.count(last.campaigns(), "campaign");
             case "won" -> name(last.winner()) + " won term " + last.term();
-            default -> name(last.winner()) + " remained leader";
+            case "failed" -> name(last.winner()) + " remained leader";
+            default -> "outcome unknown";
         };
-        return last.started().replaceFirst("\\.\\d+", "")
+        return (last.started() == null ? "time unknown" : last.started().replaceFirst("\\.\\d+", ""))
                 + (last.initiator() == null ? "" : ", started by " + name(last.initiator())) + ": " + outcome;
     }
 
     private List<String> row(String id) {
-        Optional<Follower> follower = follower(id).filter(it -> it.match() != null);
+        Optional<Follower> follower = follower(id).filter(it -> it.match() != null && !raft.stale());
         List<Lane> traffic = trafficTo(id).toList();
         return List.of(
                 name(id),
@@ -164,13 +174,17 @@ final class StatusReport {
     }
 
     private String state(String id) {
+        if (streamOf(raft.withoutNode()).anyMatch(id::equals)) {
+            return "no node";
+        }
         if (raft.unreachable().contains(id)) {
             return "unreachable";
         }
+        String suffix = raft.stale() ? " (stale)" : "";
         if (id.equals(raft.leader())) {
-            return "leader";
+            return "leader" + suffix;
         }
-        return isUnresponsive(id) ? "no response" : follower(id).isPresent() ? "follower" : "-";
+        return isUnresponsive(id) ? "no response" : follower(id).isPresent() ? "follower" + suffix : "-";
     }
 
     /** Returns true if a follower is reachable but is not responding to the leader. */

@@ -78,4 +78,28 @@ class StatusReportTest {
         assertThat(report.problems()).isEmpty();
         assertThat(report.text()).contains("leader   unknown").doesNotContain("term", "quorum");
     }
+
+    @Test
+    void shouldMarkLeaderAndQuorumWhenStatusIsStale() {
+        StatusReport report = report("", """
+                state: quiet, stale: true, silentSeconds: 22, leader: '1', term: 6, commit: 900, unreachable: [],
+                quorum: {voters: 3, needed: 2, connected: 3, tolerates: 1}, elections: [],
+                followers: [{member: '2', responding: true, match: 900, lagEntries: 0, lagSeconds: 0}]
+                """);
+
+        assertThat(report.text())
+                .contains("leader   a (stale for 22 s)", "failure tolerance 1 (stale for 22 s)")
+                .containsPattern("follower \\(stale\\) +- +- ")
+                .doesNotContain("the leader is");
+    }
+
+    @Test
+    void shouldShowMemberWithoutNodeAndMissedElection() {
+        StatusReport report = report("", """
+                state: unknown, unreachable: [], withoutNode: ['1'], followers: [],
+                elections: [{outcome: won, winner: '2', term: 7}]
+                """);
+
+        assertThat(report.text()).contains("a       1   no node", "time unknown: b won term 7");
+    }
 }

@@ -3,6 +3,7 @@ package dev.rafthttp.nemesis.faults;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.admin.diagnosis.Diagnosis;
 import dev.rafthttp.admin.extension.Interceptor;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.util.LogText;
@@ -105,6 +106,13 @@ public final class FaultInjector implements Interceptor, AutoCloseable {
         Active now = active;
         return new Document(
                 now.seed(), now.rules().stream().map(ActiveRule::document).toList());
+    }
+
+    /** Lists the rules that can still fire as problems, because they explain what would otherwise look like one. */
+    public void addTo(Diagnosis diagnosis) {
+        document().rules().stream()
+                .filter(rule -> rule.applied() < rule.limit().orElse(Long.MAX_VALUE))
+                .forEach(rule -> diagnosis.faultRule(rule::describe));
     }
 
     /** Passes a message on, unless a rule fires for it. */

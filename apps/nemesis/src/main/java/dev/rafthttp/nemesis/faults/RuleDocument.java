@@ -2,9 +2,12 @@ package dev.rafthttp.nemesis.faults;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.util.LogText;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
 
 /**
  * The JSON representation of a rule and its counters.
@@ -46,6 +49,19 @@ record RuleDocument(
                 matched,
                 applied,
                 overflowed);
+    }
+
+    /** Formats the rule for an operator, such as {@code drop MsgApp from anna to bert, with probability 0.5}. */
+    String describe(Function<MemberId, String> names) {
+        return action + " "
+                + types.map(all -> String.join(", ", new TreeSet<>(all))).orElse("all messages")
+                + group.map(id -> " of group " + id).orElse("")
+                + from.map(member -> " from " + names.apply(member)).orElse("")
+                + to.map(member -> " to " + names.apply(member)).orElse("")
+                + lane.map(only -> " on the " + only.label() + " lane").orElse("")
+                + delay.map(time -> " for " + time).orElse("")
+                + bytesPerSecond.map(rate -> " at " + LogText.size(rate) + "/s").orElse("")
+                + (probability < 1 ? ", with probability " + probability : "");
     }
 
     private static String text(Duration time) {

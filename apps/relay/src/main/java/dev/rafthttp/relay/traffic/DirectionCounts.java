@@ -96,6 +96,10 @@ public final class DirectionCounts {
         corrupt.increment();
     }
 
+    long droppedSum() {
+        return dropped.values().stream().mapToLong(LongAdder::sum).sum();
+    }
+
     public long inDoubtSum() {
         return inDoubt.sum();
     }

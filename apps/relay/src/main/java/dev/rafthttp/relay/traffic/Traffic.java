@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Counts relayed messages, both streamed and posted. Traffic between current or former members is counted per sender
@@ -31,6 +32,7 @@ public final class Traffic {
     private final Set<MemberId> known = ConcurrentHashMap.newKeySet();
     private final Map<MemberPair, DirectionCounts> directions = new ConcurrentHashMap<>();
     private final DirectionCounts others = new DirectionCounts();
+    private final LongAdder forgottenDrops = new LongAdder();
     private final Instruments instruments;
 
     public Traffic(Instruments instruments) {
@@ -64,9 +66,16 @@ public final class Traffic {
      */
     public void forget(MemberId member) {
         known.remove(member);
-        directions
-                .keySet()
-                .removeIf(pair -> pair.from().equals(member) || pair.to().equals(member));
+        directions.forEach((pair, counts) -> {
+            if ((pair.from().equals(member) || pair.to().equals(member)) && directions.remove(pair, counts)) {
+                forgottenDrops.add(counts.droppedSum());
+            }
+        });
+    }
+
+    /** Returns the number of drops in the counters that were {@linkplain #forget discarded}. */
+    public long forgottenDrops() {
+        return forgottenDrops.sum();
     }
 
     /** Returns whether the ID belongs to a current or former member. */

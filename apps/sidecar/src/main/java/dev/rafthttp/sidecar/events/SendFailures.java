@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar.events;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.diagnosis.Diagnosis;
@@ -15,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +39,8 @@ public final class SendFailures implements TransportListener {
     /** The failure history of each current peer. */
     private final Map<MemberId, History> peers = new ConcurrentHashMap<>();
 
+    private final LongAdder dropped = new LongAdder();
+
     /** Consecutive failures of one kind. */
     private record Streak(int count, long lastNanos, String cause) {}
 
@@ -56,6 +60,11 @@ public final class SendFailures implements TransportListener {
         if (history != null) {
             history.record(group, error);
         }
+    }
+
+    /** Returns the number of dropped outbound messages, including those to peers that have since been removed. */
+    public long droppedMessages() {
+        return dropped.sum();
     }
 
     /** Adds recurring failures to the diagnosis. */
@@ -81,10 +90,12 @@ public final class SendFailures implements TransportListener {
                 peers.put(peer, this);
             } else if (event instanceof PeerEvent.Closed) {
                 peers.remove(peer, this);
-            } else if (event instanceof PeerEvent.Dropped drop
-                    && drop.type() == MessageType.MsgApp
-                    && (drop.reason() == DropReason.QUEUE_FULL || drop.reason() == DropReason.MEMORY_LIMIT)) {
-                overflowed();
+            } else if (event instanceof PeerEvent.Dropped drop && drop.direction() == Direction.OUTBOUND) {
+                dropped.increment();
+                if (drop.type() == MessageType.MsgApp
+                        && (drop.reason() == DropReason.QUEUE_FULL || drop.reason() == DropReason.MEMORY_LIMIT)) {
+                    overflowed();
+                }
             }
         }
 

@@ -1,11 +1,14 @@
 package dev.rafthttp.sidecar.peers;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Terminal;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * The names under which the tools show the members: those that the node states, or else those in the options. They need
@@ -15,8 +18,14 @@ public final class MemberNames {
     /** Enough for a UUID, or for a typical host name with a port. */
     private static final int MAX_CHARACTERS = 64;
 
+    /** Enough for every outage and election that the status retains. */
+    private static final int MAX_FORMER = 128;
+
     private final Map<MemberId, String> configured;
     private volatile Map<MemberId, String> names;
+
+    /** The names of the members that have left, oldest first. */
+    @GuardedBy("this") private final Map<MemberId, String> former = new LinkedHashMap<>();
 
     public MemberNames(Map<MemberId, String> configured) {
         this.configured = Map.copyOf(configured);
@@ -24,7 +33,16 @@ public final class MemberNames {
     }
 
     /** Replaces the names that the node has stated. */
-    void state(Map<MemberId, String> stated) {
+    synchronized void state(Map<MemberId, String> stated) {
+        names.forEach((id, name) -> {
+            if (!stated.containsKey(id)) {
+                former.putIfAbsent(id, name);
+            }
+        });
+        former.keySet().removeAll(stated.keySet());
+        while (former.size() > MAX_FORMER) {
+            former.remove(former.keySet().iterator().next());
+        }
         names = merge(stated);
     }
 
@@ -49,6 +67,13 @@ public final class MemberNames {
 
     public Map<MemberId, String> all() {
         return Map.copyOf(names);
+    }
+
+    /** Returns the names of the current members, and of those that have left recently. */
+    public synchronized Map<MemberId, String> includingFormer() {
+        Map<MemberId, String> all = new TreeMap<>(names);
+        all.putAll(former);
+        return all;
     }
 
     public Optional<String> find(MemberId id) {

@@ -3,7 +3,9 @@ package dev.rafthttp.sidecar.session;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.extension.SessionListener;
+import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.session.Draining;
@@ -40,6 +42,7 @@ public final class Attachment {
     private final SessionThreads threads;
     private final LongSupplier clock;
     private final SessionListener listener;
+    private final RaftObserver raft;
     private final NodeQueue.Counters counters = new NodeQueue.Counters();
 
     private volatile @Nullable Session current;
@@ -68,7 +71,7 @@ public final class Attachment {
             Incoming incoming,
             SessionThreads threads,
             LongSupplier clock,
-            SessionListener listener) {
+            Instruments instruments) {
         this.member = member;
         this.transport = transport;
         this.peers = peers;
@@ -76,8 +79,10 @@ public final class Attachment {
         this.incoming = incoming;
         this.threads = threads;
         this.clock = clock;
-        this.listener = listener;
+        listener = instruments.extension().sessions();
+        raft = instruments.raft();
         transport.peers().replaceNode(null);
+        raft.setNodeAttached(member, false);
     }
 
     /** Opens a session on a connection, and ends the current one. Call on the connection's reading thread. */
@@ -112,6 +117,7 @@ public final class Attachment {
         if (draining != null) {
             session.write(draining);
         }
+        raft.setNodeAttached(member, true);
         current = session;
         transport.peers().replaceNode(incoming.to(session));
         listener.started(member, envelope -> {
@@ -143,6 +149,7 @@ public final class Attachment {
         if (session.equals(current)) {
             // Stop receiving first, because closing the session resumes paused streams.
             transport.peers().replaceNode(null);
+            raft.setNodeAttached(member, false);
             current = null;
             listener.ended(member);
             int queued = session.nodeQueue().size();

@@ -66,6 +66,7 @@ public final class Diagnosis {
         UNREACHABLE(true),
         UNRESPONSIVE(true),
         SNAPSHOT_FAILING(true),
+        SNAPSHOT_DIR_FULL(true),
         CERTIFICATE_UNTRUSTED(false),
         CERTIFICATE_EXPIRING(false),
         TLS_RELOAD_FAILED(false),
@@ -77,6 +78,7 @@ public final class Diagnosis {
         LIMITS_DIFFER(false),
         NO_NODE(false),
         LEADER_SILENT(false),
+        FAULT_RULE(false),
         UNINTERPRETED(false);
 
         private final boolean critical;
@@ -128,6 +130,23 @@ public final class Diagnosis {
                 "Snapshot to " + name(peer) + MessageText.ofGroup(group) + " failed " + failures + " times: " + cause);
     }
 
+    /** Records that the local snapshot directory has recently had no space for a snapshot. */
+    public void snapshotDirFull(String cause) {
+        add(
+                Kind.SNAPSHOT_DIR_FULL,
+                "The snapshot directory has no space for a snapshot (" + cause
+                        + "); free disk space or raise --max-snapshot-dir-bytes");
+    }
+
+    /**
+     * Records a fault rule that is in effect. Rules are listed in the order of the calls.
+     *
+     * @param description formats the rule, given the display names of the members
+     */
+    public void faultRule(Function<Function<MemberId, String>, String> description) {
+        add(Kind.FAULT_RULE, "Fault rule: " + description.apply(names));
+    }
+
     /** Records that the send queue for a peer keeps overflowing. */
     public void queueOverflowing(MemberId peer) {
         add(
@@ -176,7 +195,10 @@ public final class Diagnosis {
         String silence = seconds(raft.silentSeconds().orElse(0.0));
         if (raft.state() == State.LEADERLESS) {
             add(Kind.NO_LEADER, "No leader for " + silence);
-        } else if (raft.state() == State.QUIET && raft.groups().isEmpty()) {
+        } else if ((raft.state() == State.QUIET || raft.stale().isPresent())
+                && raft.withoutNode().isEmpty()
+                && raft.groups().isEmpty()) {
+            // Only Raft libraries for many groups quiesce idle ones.
             add(Kind.LEADER_SILENT, "No message from a leader for " + silence);
         }
         long uninterpreted = raft.uninterpreted().orElse(0L);
@@ -219,6 +241,7 @@ public final class Diagnosis {
     /** Reports only the worst lag, because one slow member can lag in thousands of groups. */
     private void checkLag(RaftStatus raft) {
         Stream<RaftStatus.Lag> single = raft.followers().stream()
+                .filter(any -> raft.stale().isEmpty())
                 .map(follower -> new RaftStatus.Lag(
                         "0",
                         follower.member(),

@@ -1,12 +1,13 @@
 package dev.rafthttp.admin.extension;
 
+import dev.rafthttp.admin.diagnosis.Diagnosis;
 import io.prometheus.metrics.model.registry.Collector;
 import java.util.List;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Additional routes and metrics of the HTTP API. They are behind its token and its limits. Must be thread-safe. */
+/** Additional routes, metrics and problems of the HTTP API. They are behind its token and its limits. Must be thread-safe. */
 @FunctionalInterface
 public interface Endpoints {
 
@@ -16,6 +17,9 @@ public interface Endpoints {
     default List<Collector> metrics() {
         return List.of();
     }
+
+    /** Adds problems to the status. */
+    default void addTo(Diagnosis diagnosis) {}
 
     /** Ends all activity, before the transports are closed. May be called more than once. */
     default void close() {}

@@ -47,15 +47,35 @@ final class Links {
 
     @GuardedBy("this") private final Map<MemberId, Long> lastSeenAt = new HashMap<>();
 
+    /** The members whose local sidecar has no node. */
+    @GuardedBy("this") private final Set<MemberId> withoutNode = new TreeSet<>();
+
+    @GuardedBy("this") private boolean hasHadNode;
+
+    @GuardedBy("this") private boolean isLocalMemberDown;
+
+    /** Written with the lock held. */
+    private volatile int epoch;
+
     private final Outages outages = new Outages();
 
     @GuardedBy("this") private BiConsumer<MemberId, Boolean> reachability = (member, isReachable) -> {};
 
-    /** A snapshot of the known members and their reachability. */
-    record View(Set<MemberId> members, Set<MemberId> unreachable) {
+    /**
+     * A snapshot of the known members and their reachability.
+     *
+     * @param isLocalMemberDown whether the local member is unreachable or has no node, so that no messages pass
+     * @param epoch see {@link Links#epoch}
+     */
+    record View(
+            Set<MemberId> members,
+            Set<MemberId> unreachable,
+            Set<MemberId> withoutNode,
+            boolean isLocalMemberDown,
+            int epoch) {
 
         boolean isReachable(MemberId member) {
-            return members.contains(member) && !unreachable.contains(member);
+            return members.contains(member) && !unreachable.contains(member) && !withoutNode.contains(member);
         }
     }
 
@@ -81,6 +101,24 @@ final class Links {
                 evaluate();
             }
         }
+    }
+
+    synchronized void setNodeAttached(MemberId member, boolean isAttached) {
+        if (isAttached) {
+            hasHadNode = true;
+            withoutNode.remove(member);
+        } else {
+            withoutNode.add(member);
+        }
+        evaluate();
+    }
+
+    /**
+     * Returns a number that changes whenever the local member stops or starts. Anything may have happened while it was
+     * down, so the messages of an earlier epoch say nothing about the present.
+     */
+    int epoch() {
+        return epoch;
     }
 
     synchronized void onReachability(BiConsumer<MemberId, Boolean> listener) {
@@ -132,9 +170,19 @@ final class Links {
                 losses.put(member, loss(down, isTotal));
             }
         });
-        outages.update(losses, unreachable, now);
+        self.filter(withoutNode::contains)
+                .ifPresent(member -> losses.put(member, new Outages.Loss(List.of(), true, hasHadNode, null)));
+        Set<MemberId> linked = links.stream().map(link -> link.to).collect(Collectors.toCollection(TreeSet::new));
+        self.ifPresent(linked::add);
+        outages.update(losses, linked, unreachable, now);
         inbound.keySet().forEach(member -> reachability.accept(member, !unreachable.contains(member)));
-        return new View(inbound.keySet(), unreachable);
+        boolean isDown = self.filter(member -> unreachable.contains(member) || withoutNode.contains(member))
+                .isPresent();
+        if (isDown != isLocalMemberDown) {
+            isLocalMemberDown = isDown;
+            epoch = epoch + 1;
+        }
+        return new View(inbound.keySet(), unreachable, new TreeSet<>(withoutNode), isDown, epoch);
     }
 
     @GuardedBy("this") private boolean isReachable(MemberId member, List<Link> to, long now) {

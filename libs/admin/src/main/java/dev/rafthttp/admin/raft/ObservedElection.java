@@ -3,6 +3,8 @@ package dev.rafthttp.admin.raft;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +21,12 @@ final class ObservedElection {
     private final Optional<MemberId> previousLeader;
     private final Optional<Double> silentSeconds;
 
+    /** The last term for which each candidate has requested votes. */
+    @GuardedBy("this") private final Map<MemberId, Long> requestedTerms = new HashMap<>();
+
+    /** Whether the winner's campaign was not observed, in which case the observed ones did not decide the election. */
+    @GuardedBy("this") private boolean isMissed;
+
     @GuardedBy("this") private @Nullable MemberId initiator;
 
     @GuardedBy("this") private boolean transfer;
@@ -33,11 +41,11 @@ final class ObservedElection {
 
     @GuardedBy("this") private String outcome = "open";
 
-    /** @param silentNanos the time since the previous leader's last message */
-    ObservedElection(long group, @Nullable MemberId previousLeader, long silentNanos) {
+    /** @param silentSeconds the time since the previous leader's last message, if known */
+    ObservedElection(long group, @Nullable MemberId previousLeader, Optional<Double> silentSeconds) {
         this.group = group;
         this.previousLeader = Optional.ofNullable(previousLeader);
-        this.silentSeconds = this.previousLeader.map(any -> RaftStatus.seconds(silentNanos));
+        this.silentSeconds = silentSeconds;
     }
 
     /** Records a vote or pre-vote request. */
@@ -45,6 +53,9 @@ final class ObservedElection {
         if (initiator == null) {
             initiator = candidate;
             transfer = isTransfer;
+        }
+        if (requestedTerms.size() < ObservedGroup.MAX_MEMBERS || requestedTerms.containsKey(candidate)) {
+            requestedTerms.merge(candidate, requestedTerm, Math::max);
         }
         if (requestedTerm > term) {
             term = requestedTerm;
@@ -54,23 +65,30 @@ final class ObservedElection {
 
     synchronized void end(MemberId leader, long leaderTerm, boolean isNewTerm) {
         outcome = isNewTerm ? "won" : "failed";
+        isMissed = isNewTerm && requestedTerms.getOrDefault(leader, 0L) < leaderTerm;
         winner = leader;
         term = leaderTerm;
         ended = Instant.now();
     }
 
+    /** Records that the result will not be observed. */
+    synchronized void abandon() {
+        outcome = "unknown";
+    }
+
     synchronized RaftStatus.Election status() {
+        boolean isObserved = !isMissed;
         return new RaftStatus.Election(
                 Long.toUnsignedString(group),
-                started,
-                Optional.ofNullable(ended),
+                Optional.of(started).filter(any -> isObserved),
+                Optional.ofNullable(ended).filter(any -> isObserved),
                 outcome,
-                Optional.ofNullable(initiator),
-                transfer,
+                Optional.ofNullable(initiator).filter(any -> isObserved),
+                transfer && isObserved,
                 previousLeader,
-                silentSeconds,
+                silentSeconds.filter(any -> isObserved),
                 Optional.ofNullable(winner),
                 term,
-                campaigns);
+                isObserved ? campaigns : 0);
     }
 }

@@ -41,6 +41,12 @@ final class ObservedGroup {
     private static final long STALE = TimeUnit.SECONDS.toNanos(10);
 
     /**
+     * Time without a vote request after which an election is no longer believed to be in progress. The limit is
+     * generous, because a randomized election timeout can be up to twice the configured value.
+     */
+    private static final long CAMPAIGN_TIMEOUT = 3 * STALE;
+
+    /**
      * Sampling interval for the commit rate. The reported rate is averaged over a period of between one and two
      * intervals.
      */
@@ -63,6 +69,15 @@ final class ObservedGroup {
     @GuardedBy("this") private long seenAt;
 
     @GuardedBy("this") private boolean expired;
+
+    /** The latest {@linkplain Links#epoch epoch} in which the group was observed or viewed. */
+    @GuardedBy("this") private int epoch;
+
+    /** Whether a leader or candidate has ever been observed. */
+    @GuardedBy("this") private boolean isKnown;
+
+    /** Whether {@link #leader} has sent a message in this epoch. */
+    @GuardedBy("this") private boolean isLeaderConfirmed;
 
     @GuardedBy("this") private @Nullable MemberId leader;
 
@@ -97,14 +112,19 @@ final class ObservedGroup {
     @GuardedBy("this") private long electionTerm;
 
     /**
-     * A snapshot of the group's state.
+     * A snapshot of the group's state. If the state is unknown, the term and the commit index are 0, and there are no
+     * followers.
      *
+     * @param isKnown whether a leader or candidate has ever been observed
+     * @param isStale whether the group is known, but no leader has confirmed its state recently
      * @param leader the last known leader, regardless of the state
      * @param hasLeader whether that member is still believed to be the leader; silence alone does not end a term
      */
     record View(
             long id,
             State state,
+            boolean isKnown,
+            boolean isStale,
             Optional<MemberId> leader,
             boolean hasLeader,
             double silentSeconds,
@@ -132,6 +152,7 @@ final class ObservedGroup {
     synchronized boolean expireIfIdleSince(long cutoff) {
         if (seenAt < cutoff) {
             expired = true;
+            abandonElection();
             retainFollowers(NO_FOLLOWERS);
         }
         return expired;
@@ -153,7 +174,8 @@ final class ObservedGroup {
     }
 
     /** Updates the state from a message accepted by {@link #isInformative}. */
-    synchronized void observe(long from, long to, Message message, long now) {
+    synchronized void observe(long from, long to, Message message, int currentEpoch, long now) {
+        discardOutdated(currentEpoch, now);
         seenAt = now;
         switch (message.getType()) {
             case MsgApp, MsgHeartbeat -> fromLeader(from, to, message, now);
@@ -163,6 +185,26 @@ final class ObservedGroup {
             default -> {
                 // Pre-vote responses do not change the term.
             }
+        }
+    }
+
+    /** Discards what earlier messages implied, but can no longer be assumed. */
+    @GuardedBy("this") private void discardOutdated(int currentEpoch, long now) {
+        if (currentEpoch > epoch) {
+            epoch = currentEpoch;
+            isLeaderConfirmed = false;
+            commit = 0;
+            retainFollowers(NO_FOLLOWERS);
+            abandonElection();
+        } else if (now - campaignedAt >= CAMPAIGN_TIMEOUT) {
+            abandonElection();
+        }
+    }
+
+    @GuardedBy("this") private void abandonElection() {
+        if (election != null) {
+            election.abandon();
+            election = null;
         }
     }
 
@@ -178,8 +220,11 @@ final class ObservedGroup {
             leaderChanged(new MemberId(from), message.getTerm(), now);
         } else if (now - campaignedAt > STALE) {
             electionFailed();
+            electionTerm = 0;
         }
         leaderSeenAt = now;
+        isKnown = true;
+        isLeaderConfirmed = true;
         steppedDown = false;
         committed(message.getCommit(), now);
         Progress follower = follower(to);
@@ -232,11 +277,14 @@ final class ObservedGroup {
     }
 
     @GuardedBy("this") private ObservedElection beginElection(long now) {
-        if (leader == null) {
-            // No leader has been seen yet, so measure the time without a leader from now.
+        if (!isLeaderConfirmed) {
+            // The last message of a leader may not have been observed, so measure the time without a leader from now.
             leaderSeenAt = now;
         }
-        election = timeline.begin(id, leader, now - leaderSeenAt);
+        election = new ObservedElection(
+                id, leader, isLeaderConfirmed ? Optional.of(RaftStatus.seconds(now - leaderSeenAt)) : Optional.empty());
+        timeline.add(election);
+        isKnown = true;
         campaignedAt = now;
         return election;
     }
@@ -298,6 +346,7 @@ final class ObservedGroup {
             // Messages from an older term are arriving and the leader of the newer term is silent. Assume that the
             // group was recreated or restored from a backup.
             leader = null;
+            isLeaderConfirmed = false;
             leaderTerm = 0;
             commit = 0;
             retainFollowers(NO_FOLLOWERS);
@@ -337,13 +386,19 @@ final class ObservedGroup {
     }
 
     synchronized View view(Links.View links, long now) {
+        discardOutdated(links.epoch(), now);
         State state = state(links, now);
+        boolean isStale = isKnown && (state == State.UNKNOWN || !isLeaderConfirmed || now - leaderSeenAt > STALE);
+        double silentSeconds = RaftStatus.seconds(Math.max(0, now - leaderSeenAt));
+        if (state == State.UNKNOWN) {
+            return new View(
+                    id, state, isKnown, isStale, Optional.ofNullable(leader), false, silentSeconds, 0, 0, 0, List.of());
+        }
         List<Follower> shown = new ArrayList<>(followers.length);
         for (Progress follower : followers) {
             boolean isAddressed = leaderSeenAt - follower.addressedAt() < STALE;
             // In groups other than 0, a replica can be removed without a change in the cluster membership.
-            boolean hasLeft =
-                    !links.members().contains(follower.member()) || (id != 0 && (!isAddressed || state == State.QUIET));
+            boolean hasLeft = !links.members().contains(follower.member()) || (id != 0 && (!isAddressed || isStale));
             if (follower.isVisible() && !hasLeft) {
                 shown.add(follower.status(commit, isAddressed && links.isReachable(follower.member()), now));
             }
@@ -355,9 +410,11 @@ final class ObservedGroup {
         return new View(
                 id,
                 state,
+                isKnown,
+                isStale,
                 Optional.ofNullable(leader),
-                leader != null && !steppedDown && state != State.LEADERLESS,
-                RaftStatus.seconds(Math.max(0, now - leaderSeenAt)),
+                !steppedDown && state != State.LEADERLESS,
+                silentSeconds,
                 state == State.LED ? leaderTerm : Math.max(leaderTerm, electionTerm),
                 commit,
                 Math.round(rate * 10) / 10.0,
@@ -365,15 +422,21 @@ final class ObservedGroup {
     }
 
     @GuardedBy("this") private State state(Links.View links, long now) {
-        // Use a generous limit, because a randomized election timeout can be up to twice the configured value.
-        boolean isCampaigning = election != null && now - campaignedAt < 3 * STALE;
-        if (leader == null) {
-            return isCampaigning ? State.LEADERLESS : election != null ? State.QUIET : State.UNKNOWN;
+        if (links.isLocalMemberDown()) {
+            return State.UNKNOWN;
+        }
+        boolean isCampaigning = election != null && now - campaignedAt < CAMPAIGN_TIMEOUT;
+        if (leader == null || !isLeaderConfirmed) {
+            return isCampaigning ? State.LEADERLESS : State.UNKNOWN;
         }
         long silence = now - leaderSeenAt;
-        boolean isSuspected = !links.isReachable(leader) || (isCampaigning && campaignedAt > leaderSeenAt);
-        if ((steppedDown && isCampaigning) || (silence > LEASE && isSuspected)) {
+        if (isCampaigning && (steppedDown || (silence > LEASE && campaignedAt > leaderSeenAt))) {
             return State.LEADERLESS;
+        }
+        if (!links.isReachable(leader)
+                && (silence > LEASE || links.withoutNode().contains(leader))) {
+            // Nobody campaigns. The leader may have left a group that was deleted, or that has moved elsewhere.
+            return id == 0 && links.members().contains(leader) ? State.LEADERLESS : State.UNKNOWN;
         }
         return silence > STALE || steppedDown ? State.QUIET : State.LED;
     }

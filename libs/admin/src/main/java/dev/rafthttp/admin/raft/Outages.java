@@ -37,6 +37,7 @@ final class Outages {
     /**
      * The failed links to one member.
      *
+     * @param from the members whose links have failed, or none if the member is local and has no node
      * @param isTotal whether all links to the member are down
      * @param wasUp whether any of the links has ever been up
      */
@@ -61,6 +62,7 @@ final class Outages {
         private int interruptions = 1;
         private boolean isCertain;
         private boolean wasUp;
+        private boolean isRemoved;
         private @Nullable String reason;
 
         Outage(MemberId member, long now) {
@@ -77,10 +79,12 @@ final class Outages {
      * Opens, updates and closes outages to match the current link state.
      *
      * @param losses the failed links by target member; outages of all other members are closed
+     * @param members the members that have not been removed
      */
-    void update(Map<MemberId, Loss> losses, Set<MemberId> unreachable, long now) {
+    void update(Map<MemberId, Loss> losses, Set<MemberId> members, Set<MemberId> unreachable, long now) {
         for (Outage outage : List.copyOf(open.values())) {
             if (!losses.containsKey(outage.member)) {
+                outage.isRemoved = !members.contains(outage.member);
                 end(outage, unreachable, now);
             }
         }
@@ -107,7 +111,7 @@ final class Outages {
     /** Reopens and returns the member's previous outage if it ended recently. Otherwise returns {@code next}. */
     private Outage continued(Outage next, long now) {
         for (Outage last : List.copyOf(past)) {
-            if (last.member.equals(next.member) && now - last.endedAt < SAME_OUTAGE) {
+            if (last.member.equals(next.member) && !last.isRemoved && now - last.endedAt < SAME_OUTAGE) {
                 past.remove(last);
                 last.ended = null;
                 last.interruptions++;
@@ -121,7 +125,8 @@ final class Outages {
         open.remove(outage.member);
         // A short outage is a false positive if all the members that observed it have since become unreachable
         // themselves.
-        boolean isFalsePositive = now - outage.startedAt < SETTLING && unreachable.containsAll(outage.from);
+        boolean isFalsePositive =
+                now - outage.startedAt < SETTLING && !outage.from.isEmpty() && unreachable.containsAll(outage.from);
         // Do not record an outage if the member has never been connected.
         if (outage.wasUp && outage.isShown(now) && !isFalsePositive) {
             outage.ended = Instant.now();
@@ -144,6 +149,7 @@ final class Outages {
                         List.copyOf(outage.from),
                         outage.started,
                         Optional.ofNullable(outage.ended),
+                        Optional.of(true).filter(any -> outage.isRemoved),
                         outage.interruptions,
                         Optional.ofNullable(outage.reason)))
                 .toList();

@@ -42,7 +42,7 @@ public final class RaftMetrics implements MultiCollector {
                         totals.quorum().map(RaftStatus.Quorum::tolerates)),
                 gauge(
                         "rafthttp_raft_groups",
-                        "Number of Raft groups in each state: `led`, `quiet` or `leaderless`",
+                        "Number of Raft groups in each state: `led`, `quiet`, `leaderless` or `unknown`",
                         totals.states(),
                         state -> Labels.of("state", state.label())),
                 byMember("rafthttp_raft_leaders", "Number of Raft groups led by the member", totals.leaders()),

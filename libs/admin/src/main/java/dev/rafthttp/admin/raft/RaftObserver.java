@@ -7,6 +7,7 @@ import dev.rafthttp.admin.raft.RaftStatus.Leaderless;
 import dev.rafthttp.admin.raft.RaftStatus.State;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.TransportListener;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
@@ -42,6 +43,7 @@ public final class RaftObserver {
      */
     private static final double NOTABLE_LAG_SECONDS = 1;
 
+    private final Optional<MemberId> self;
     private final LongSupplier clock;
     private final Links links;
     private final Timeline timeline;
@@ -59,6 +61,7 @@ public final class RaftObserver {
     }
 
     RaftObserver(Optional<MemberId> self, LongSupplier nanoTime) {
+        this.self = self;
         long start = nanoTime.getAsLong();
         clock = () -> nanoTime.getAsLong() - start;
         links = new Links(self, clock);
@@ -90,7 +93,7 @@ public final class RaftObserver {
         if (observed == null) {
             untracked.increment();
         } else {
-            observed.observe(from, to, message, now);
+            observed.observe(from, to, message, links.epoch(), now);
         }
     }
 
@@ -102,6 +105,14 @@ public final class RaftObserver {
     /** Records a request from a member. The request proves that the member is running, even if it has no link. */
     public void markAlive(MemberId member) {
         links.markAlive(member);
+    }
+
+    /**
+     * Records whether a member's sidecar has a node. Without one the member takes no part in Raft, even if its links
+     * are up.
+     */
+    public void setNodeAttached(MemberId member, boolean isAttached) {
+        links.setNodeAttached(member, isAttached);
     }
 
     /**
@@ -141,20 +152,22 @@ public final class RaftObserver {
         List<ObservedGroup.View> all = views(members);
         ObservedGroup.View group = all.get(0);
         boolean isLed = group.state() == State.LED;
-        boolean isKnown = group.state() != State.UNKNOWN;
         boolean hasCommit = group.commit() > 0;
         return new RaftStatus(
+                Instant.now(),
                 group.state(),
+                Optional.of(true).filter(any -> group.isStale()),
                 Optional.of(uninterpreted.sum()).filter(count -> count > 0 && !hasInterpreted),
                 group.leader().filter(any -> group.hasLeader()),
                 group.leader().filter(any -> !group.hasLeader()),
-                Optional.of(group.silentSeconds()).filter(any -> isKnown && !isLed),
+                Optional.of(group.silentSeconds()).filter(any -> group.isKnown() && !isLed),
                 Optional.of(group.term()).filter(term -> term > 0),
                 Optional.of(group.commit()).filter(any -> hasCommit),
                 Optional.of(group.commitsPerSecond()).filter(any -> hasCommit),
-                isKnown ? Optional.of(quorum(group, members)) : Optional.empty(),
+                quorum(group, members),
                 group.followers(),
                 List.copyOf(members.unreachable()),
+                List.copyOf(members.withoutNode()),
                 timeline.status(),
                 links.outages(),
                 all.size() > 1 ? Optional.of(summary(all, members)) : Optional.empty());
@@ -172,12 +185,15 @@ public final class RaftObserver {
         return all.stream().map(group -> group.view(members, now)).toList();
     }
 
-    private RaftStatus.Quorum quorum(ObservedGroup.View group, Links.View members) {
+    private Optional<RaftStatus.Quorum> quorum(ObservedGroup.View group, Links.View members) {
+        // A relay has no streams while its local member is down, whereas a sidecar keeps its outbound ones.
+        if (!group.isKnown() || self.filter(members.unreachable()::contains).isPresent()) {
+            return Optional.empty();
+        }
         Optional<Set<MemberId>> known = knownVoters;
         Set<MemberId> voters = known.orElse(members.members());
         Set<MemberId> connected = new TreeSet<>(voters);
-        connected.retainAll(members.members());
-        connected.removeAll(members.unreachable());
+        connected.removeIf(voter -> !members.isReachable(voter));
         if (group.hasLeader()) {
             group.followers().stream()
                     .filter(follower -> !follower.responding())
@@ -185,8 +201,8 @@ public final class RaftObserver {
                     .forEach(connected::remove);
         }
         int needed = voters.size() / 2 + 1;
-        return new RaftStatus.Quorum(
-                voters.size(), needed, connected.size(), connected.size() - needed, known.isEmpty());
+        return Optional.of(new RaftStatus.Quorum(
+                voters.size(), needed, connected.size(), connected.size() - needed, known.isEmpty()));
     }
 
     private RaftStatus.Groups summary(List<ObservedGroup.View> all, Links.View members) {
@@ -217,8 +233,11 @@ public final class RaftObserver {
     }
 
     private static Map<State, Integer> states(List<ObservedGroup.View> all) {
-        Map<State, Integer> states = new EnumMap<>(Map.of(State.LED, 0, State.QUIET, 0, State.LEADERLESS, 0));
-        all.forEach(group -> states.computeIfPresent(group.state(), (state, count) -> count + 1));
+        Map<State, Integer> states = new EnumMap<>(State.class);
+        List.of(State.values()).forEach(state -> states.put(state, 0));
+        all.stream()
+                .filter(group -> group.id() != 0 || group.isKnown())
+                .forEach(group -> states.merge(group.state(), 1, Integer::sum));
         return states;
     }
 
@@ -233,9 +252,9 @@ public final class RaftObserver {
     }
 
     /**
-     * Metric values, aggregated over all groups.
+     * Metric values, aggregated over all groups. A sample cannot be marked as stale, so stale values are left out.
      *
-     * @param quorum the quorum of group 0, or empty if its state is unknown
+     * @param quorum the quorum of group 0. A stale one is an upper bound, and is kept if it tolerates no failure
      */
     record Totals(
             ObservedGroup.View single,
@@ -250,12 +269,13 @@ public final class RaftObserver {
         List<ObservedGroup.View> all = views(members);
         return new Totals(
                 all.get(0),
-                Optional.of(all.get(0))
-                        .filter(group -> group.state() != State.UNKNOWN)
-                        .map(group -> quorum(group, members)),
+                quorum(all.get(0), members).filter(quorum -> !all.get(0).isStale() || quorum.tolerates() <= 0),
                 states(all),
                 leaders(all, members),
-                all.stream().flatMap(group -> group.followers().stream()).toList(),
+                all.stream()
+                        .filter(group -> !group.isStale())
+                        .flatMap(group -> group.followers().stream())
+                        .toList(),
                 timeline.wonCount());
     }
 }

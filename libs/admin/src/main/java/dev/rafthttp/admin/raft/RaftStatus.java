@@ -12,15 +12,21 @@ import java.util.Optional;
  * The {@code raft} object in {@code GET /v1/status}. Values that cannot be inferred are empty. The components up to
  * {@code followers} describe group 0. See docs/reference/raft-status.md for the field definitions.
  *
+ * @param time when the status was computed
+ * @param stale true if no leader has confirmed the state of group 0 recently; otherwise absent. The leader, commit index
+ *     and followers are then the last known ones, and the quorum is an upper bound
  * @param uninterpreted the number of messages observed, if none of them revealed any Raft state
  * @param lastLeader the previous leader, while there is no current leader
  * @param silentSeconds the time since the last leader message, unless the state is {@code led}
+ * @param withoutNode the members whose local sidecar has no node
  * @param elections the elections in all groups, newest first
  * @param outages the member outages, newest first
  * @param groups the group summary, or empty if only group 0 is known
  */
 public record RaftStatus(
+        Instant time,
         State state,
+        Optional<Boolean> stale,
         Optional<Long> uninterpreted,
         Optional<MemberId> leader,
         Optional<MemberId> lastLeader,
@@ -31,13 +37,14 @@ public record RaftStatus(
         Optional<Quorum> quorum,
         List<Follower> followers,
         List<MemberId> unreachable,
+        List<MemberId> withoutNode,
         List<Election> elections,
         List<Outage> outages,
         Optional<Groups> groups) {
 
     /** The leadership state of a group. */
     public enum State {
-        /** No relevant message has been observed. */
+        /** No relevant message has been observed, or none since an event that invalidates the earlier ones. */
         @SerializedName("unknown")
         UNKNOWN,
         /** A leader is sending messages. */
@@ -83,7 +90,9 @@ public record RaftStatus(
     /**
      * An election, covering all campaigns until the group has a leader again.
      *
-     * @param outcome {@code open}, {@code won}, or {@code failed} if the previous leader kept its term
+     * @param started the time of the first campaign, or empty if only the result was observed
+     * @param outcome {@code open}, {@code won}, {@code failed} if the previous leader kept its term, or {@code unknown}
+     *     if the messages stopped before there was a result
      * @param initiator the first candidate, or empty if no vote request was observed
      * @param transfer whether the election is a leadership transfer
      * @param silentSeconds how long the previous leader had been silent when the election began
@@ -92,7 +101,7 @@ public record RaftStatus(
      */
     public record Election(
             String group,
-            Instant started,
+            Optional<Instant> started,
             Optional<Instant> ended,
             String outcome,
             Optional<MemberId> initiator,
@@ -106,7 +115,8 @@ public record RaftStatus(
     /**
      * A period during which a member was unreachable.
      *
-     * @param from the members that could not reach this member
+     * @param from the members that could not reach this member, or none if it is local and had no node
+     * @param removed true if the outage ended because the member was removed; otherwise absent
      * @param interruptions the number of closely spaced failures merged into this outage
      */
     public record Outage(
@@ -114,6 +124,7 @@ public record RaftStatus(
             List<MemberId> from,
             Instant started,
             Optional<Instant> ended,
+            Optional<Boolean> removed,
             int interruptions,
             Optional<String> reason) {}
 

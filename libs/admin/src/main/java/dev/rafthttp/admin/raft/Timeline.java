@@ -1,12 +1,10 @@
 package dev.rafthttp.admin.raft;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.rafthttp.MemberId;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
-import org.jspecify.annotations.Nullable;
 
 /** The most recent elections in all groups. Thread-safe. No other lock is acquired while holding this object's lock. */
 final class Timeline {
@@ -21,16 +19,11 @@ final class Timeline {
 
     private final LongAdder won = new LongAdder();
 
-    /** @param silentNanos the time since the previous leader's last message */
-    ObservedElection begin(long group, @Nullable MemberId previousLeader, long silentNanos) {
-        ObservedElection election = new ObservedElection(group, previousLeader, silentNanos);
-        synchronized (this) {
-            elections.addFirst(election);
-            if (elections.size() > MAX_ELECTIONS) {
-                elections.removeLast();
-            }
+    synchronized void add(ObservedElection election) {
+        elections.addFirst(election);
+        if (elections.size() > MAX_ELECTIONS) {
+            elections.removeLast();
         }
-        return election;
     }
 
     /** Counts a successful election. */

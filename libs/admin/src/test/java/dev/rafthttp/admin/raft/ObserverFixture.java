@@ -72,6 +72,17 @@ abstract class ObserverFixture {
         });
     }
 
+    /** Closes all links to and from a member, starting with the former, as a relay does. */
+    final void remove(MemberId member) {
+        for (int end : new int[] {1, 0}) {
+            links.forEach((ends, link) -> {
+                if (ends.get(end).equals(member)) {
+                    link.onEvent(new PeerEvent.Closed());
+                }
+            });
+        }
+    }
+
     static Message.Builder message(MessageType type, long term) {
         // Use replica IDs that differ from the member IDs.
         return Message.newBuilder().setType(type).setTerm(term).setFrom(101).setTo(102);

@@ -116,4 +116,38 @@ class OutagesTest extends ObserverFixture {
         assertThat(observer.status().unreachable()).containsExactly(A);
         assertThat(observer.status().outages()).extracting(Outage::member).containsExactly(A);
     }
+
+    @Test
+    void shouldNotEndOutageAsRecoveryWhenMemberIsRemoved() {
+        setLinks(B, false);
+        setLinks(B, true);
+        pass(1_000);
+        setLinks(C, false);
+        pass(10_000);
+
+        remove(C);
+
+        assertThat(observer.status().outages())
+                .extracting(Outage::member, Outage::removed)
+                .containsExactly(tuple(C, Optional.of(true)), tuple(B, Optional.empty()));
+    }
+
+    @Test
+    void shouldListOutagesOfLocalNodeExceptTheWaitForItsFirstSession() {
+        observer = observer(Optional.of(A));
+        observer.setNodeAttached(A, false);
+        pass(10_000);
+        observer.setNodeAttached(A, true);
+        assertThat(observer.status().outages()).isEmpty();
+
+        observer.setNodeAttached(A, false);
+        pass(100);
+        observer.setNodeAttached(A, true);
+
+        assertThat(observer.status().outages()).singleElement().satisfies(outage -> {
+            assertThat(outage.member()).isEqualTo(A);
+            assertThat(outage.from()).isEmpty();
+            assertThat(outage.ended()).isPresent();
+        });
+    }
 }

@@ -47,8 +47,8 @@ class RaftObserverTest extends ObserverFixture {
         send(A, B, message(MsgHeartbeat, -1));
 
         assertThat(Documents.line(Documents.object(observer.status())))
-                .isEqualTo("{\"state\":\"unknown\",\"uninterpreted\":2,\"followers\":[],\"unreachable\":[],"
-                        + "\"elections\":[],\"outages\":[]}");
+                .endsWith(",\"state\":\"unknown\",\"uninterpreted\":2,\"followers\":[],\"unreachable\":[],"
+                        + "\"withoutNode\":[],\"elections\":[],\"outages\":[]}");
     }
 
     @Test
@@ -259,7 +259,7 @@ class RaftObserverTest extends ObserverFixture {
         assertThat(groups)
                 .isEqualTo(new Groups(
                         91,
-                        Map.of(State.LED, 90, State.QUIET, 0, State.LEADERLESS, 1),
+                        Map.of(State.LED, 90, State.QUIET, 0, State.LEADERLESS, 1, State.UNKNOWN, 0),
                         0,
                         Map.of(A, 60, B, 30, C, 0),
                         List.of(new Leaderless("18446744073709551615", Optional.empty(), 2)),
@@ -296,7 +296,7 @@ class RaftObserverTest extends ObserverFixture {
         pass(301_000);
         assertThat(observer.status().groups()).isEmpty();
         send(1, A, B, message(MsgHeartbeat, 2));
-        assertThat(observer.totals().followers()).extracting(Follower::member).containsExactly(C, B);
+        assertThat(observer.totals().followers()).extracting(Follower::member).containsExactly(B);
     }
 
     @Test
