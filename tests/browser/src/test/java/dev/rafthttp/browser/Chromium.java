@@ -12,6 +12,7 @@ import dev.rafthttp.testkit.Command;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.ZoneId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -26,6 +27,8 @@ import org.junit.jupiter.api.function.Executable;
 final class Chromium implements AutoCloseable {
     /** The timeout for browser operations. It is generous to tolerate a loaded machine. */
     static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    static final ZoneId ZONE = ZoneId.of("Asia/Kolkata");
 
     private final Playwright playwright;
     private final Page page;
@@ -47,7 +50,8 @@ final class Chromium implements AutoCloseable {
                             .setExecutablePath(executable)
                             .setArgs(List.of(
                                     "--disable-background-networking", "--disable-component-update", "--disable-gpu")));
-            page = browser.newPage();
+            // A zone that differs from UTC in its minutes reveals a time that was not converted.
+            page = browser.newPage(new Browser.NewPageOptions().setTimezoneId(ZONE.getId()));
         } catch (RuntimeException e) {
             playwright.close();
             throw e;

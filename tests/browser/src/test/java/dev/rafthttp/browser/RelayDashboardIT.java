@@ -4,26 +4,37 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.ColorScheme;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.nemesis.FaultTesting;
+import dev.rafthttp.nemesis.faults.FaultAction;
+import dev.rafthttp.nemesis.faults.FaultRule;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.Relay;
 import dev.rafthttp.relay.RelayOptions;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.testkit.RawConnection;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -32,6 +43,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the relay dashboard in a real browser. Screenshots are saved in target/screenshots. */
 @Tag("browser")
@@ -44,8 +56,13 @@ class RelayDashboardIT {
     private final RecordingCallback raft = new RecordingCallback();
     private RelayOptions options;
     private Relay relay;
+    private FaultTesting testing;
+    private String namePrefix = "member-";
     private Chromium browser;
     private Page page;
+
+    @TempDir
+    private Path directory;
 
     @BeforeEach
     void openBrowser() {
@@ -61,12 +78,19 @@ class RelayDashboardIT {
         List.of(ids).forEach(id -> frontends.put(id, Relays.freeUrl()));
         frontends.keySet().forEach(id -> members.put(id, member(id)));
         options = change.apply(Relays.options(frontends.entrySet().stream()
-                .map(frontend -> Relays.member(
+                .map(frontend -> new RelayMember(
                         frontend.getKey(),
-                        frontend.getValue(),
+                        namePrefix + frontend.getKey(),
+                        List.of(frontend.getValue()),
                         members.get(frontend.getKey()).urls().get(0)))
                 .toArray(size -> new RelayMember[size])));
-        relay = new Relay(options);
+        startRelay();
+    }
+
+    private void startRelay() {
+        Instruments instruments = Instruments.of(Optional.empty());
+        testing = new FaultTesting(instruments, true, false, any -> {});
+        relay = new Relay(options, instruments.with(testing.extension()));
         relay.start();
     }
 
@@ -75,6 +99,7 @@ class RelayDashboardIT {
                 .advertisedUrls(List.of(frontends.get(id)))
                 .peerDialect(Dialect.ETCD)
                 .listen("127.0.0.1", 0)
+                .snapshotReceiver(new FileSnapshotStore(directory.resolve(id.toString())))
                 .build(raft);
         frontends.forEach((other, frontend) -> {
             if (!other.equals(id)) {
@@ -309,5 +334,103 @@ class RelayDashboardIT {
             members.get(Relays.A).send(heartbeatToC());
             assertThat(visible("#charts figure").innerText()).contains("MsgHeartbeat");
         });
+    }
+
+    private void replicateFromA() {
+        for (MemberId follower : List.of(Relays.B, Relays.C)) {
+            send(Relays.A, follower, MessageType.MsgApp, 7, 5);
+            send(follower, Relays.A, MessageType.MsgAppResp, 7, 5);
+        }
+    }
+
+    private void showHealthyCluster() throws IOException {
+        start(Relays.A, Relays.B, Relays.C);
+        open(1280, ColorScheme.LIGHT);
+        repeatUntil("#main", "(?s)member-a is the leader, and all 3.*up to date.*up to date", this::replicateFromA);
+    }
+
+    @Test
+    void shouldMarkEverythingAsStaleWhileRelayIsDown() throws Exception {
+        showHealthyCluster();
+
+        relay.close();
+
+        assertThat(visible("#headline")).containsText("Stale data from ");
+        assertThat(page).hasTitle(Pattern.compile("Stale data"));
+        assertThat(page.locator("#overview [data-state=good], #link [data-state=good]"))
+                .hasCount(0);
+        assertThat(visible("#quorum")).containsText("stale");
+        browser.screenshot("relay-1280-stale");
+
+        startRelay();
+
+        assertThat(page).hasTitle(Pattern.compile("ll 3 members are connected"));
+    }
+
+    @Test
+    void shouldShowRuleAndMarkRaftAsStaleWhenAllMessagesAreDropped() throws Exception {
+        showHealthyCluster();
+
+        testing.faults().replace(0, List.of(FaultRule.of(FaultAction.DROP)));
+
+        repeatUntil("#leader", "member-astale for ", this::replicateFromA);
+        assertThat(visible("#quorum")).containsText("stale for ");
+        assertThat(visible("#quorum")).not().containsText("tolerates");
+        assertThat(visible("#followers")).not().containsText("up to date");
+        assertThat(visible("#verdict")).containsText("Fault rule: drop all messages");
+        browser.screenshot("relay-1280-all-dropped");
+    }
+
+    @Test
+    void shouldShowRemovalByNameAndKeepDropsWhenStoppedMemberIsRemoved() throws Exception {
+        showHealthyCluster();
+        members.get(Relays.C).close();
+        repeatUntil(
+                "#main",
+                "(?s)[1-9][0-9,]* dropped since.*member-c has been unreachable",
+                () -> members.get(Relays.A).send(heartbeatToC()));
+        long dropped = sumOfDropped(visible("#numbers").innerText());
+
+        assertThat(RawConnection.exchange(options.api().listen(), "DELETE /v1/members/c HTTP/1.0\n\n"))
+                .startsWith("HTTP/1.1 204");
+
+        assertThat(page.locator("#drawing .member")).hasCount(2);
+        assertThat(visible("#events")).containsText("member-c was removed");
+        assertThat(visible("#events")).not().containsText("reachable again");
+        assertThat(sumOfDropped(visible("#numbers").innerText())).isGreaterThanOrEqualTo(dropped);
+    }
+
+    @Test
+    void shouldTellApartNamesThatDifferOnlyAtTheEnd() throws Exception {
+        namePrefix = "etcd-prod-eu-west-";
+        start(Relays.A, Relays.B, Relays.C);
+
+        open(400, ColorScheme.LIGHT);
+
+        assertThat(page.locator("#drawing .name")).containsText(new String[] {"west-a", "west-b", "west-c"});
+        assertThat(browser.contentWidth()).isLessThanOrEqualTo(400);
+        browser.screenshot("relay-400-long-names");
+    }
+
+    @Test
+    void shouldListRelayedSnapshotOnce() throws Exception {
+        showHealthyCluster();
+        raft.backpressure().holdWhen(message -> message.getType() == MessageType.MsgSnap);
+        Message snapshot =
+                heartbeatToC().toBuilder().setType(MessageType.MsgSnap).build();
+
+        var sent = members.get(Relays.A)
+                .sendSnapshot(Envelope.of(snapshot), SnapshotSource.of(ByteString.copyFromUtf8("state")));
+
+        await().atMost(Chromium.TIMEOUT).until(() -> raft.backpressure().held() == 1);
+        open(1280, ColorScheme.LIGHT);
+        assertThat(page.locator("#snapshots li")).hasText(new Pattern[] {Pattern.compile("member-a → member-c")});
+
+        raft.backpressure().release();
+        sent.toCompletableFuture().join();
+        open(1280, ColorScheme.LIGHT);
+        assertThat(page.locator(
+                        "#events li", new Page.LocatorOptions().setHasText("Snapshot from member-a to member-c")))
+                .hasCount(1);
     }
 }

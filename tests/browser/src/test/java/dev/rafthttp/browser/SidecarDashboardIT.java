@@ -4,12 +4,14 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.gson.JsonObject;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -26,11 +28,15 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
+import java.time.Instant;
+import java.time.LocalTime;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -159,6 +165,120 @@ class SidecarDashboardIT extends SidecarFixture {
         assertThat(visible(HEADLINE)).containsText("The peer is connected");
         assertThat(visible("#events")).containsText("bert is reachable again. It was unreachable from anna");
         assertThat(visible("#events")).not().containsText("has been unreachable");
+        JsonObject outage = json(get(nodeA.resolve("/v1/status")))
+                .getAsJsonObject("raft")
+                .getAsJsonArray("outages")
+                .get(0)
+                .getAsJsonObject();
+        assertThat(Instant.parse(visible("#events time").getAttribute("datetime")))
+                .isEqualTo(Instant.parse(outage.get("ended").getAsString()).truncatedTo(ChronoUnit.MILLIS));
+        assertThat(browser.column("#lanes", "State").first())
+                .hasText(Pattern.compile("^attached.* last failure at \\d\\d:\\d\\d:\\d\\d: ."));
+    }
+
+    private static Message heartbeat() {
+        return Sidecars.message(0).toBuilder()
+                .setType(MessageType.MsgHeartbeat)
+                .setTerm(3)
+                .build();
+    }
+
+    /** Sends messages until an element matches, because the page may not be reading them yet. */
+    private void sendUntil(String selector, String regex, TestNode node, Message message) {
+        await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
+            node.send(message);
+            assertThat(String.join(" ", page.locator(selector).allTextContents()))
+                    .containsPattern(regex);
+        });
+    }
+
+    @Test
+    void shouldShowUnknownLeaderAndOutageWhenOwnNodeDetaches() throws Exception {
+        TestNode a = startWithNode(optionsOfA());
+        startB();
+        // Durations must not depend on the browser's clock.
+        page.clock().setSystemTime(System.currentTimeMillis() + TimeUnit.DAYS.toMillis(1));
+        open(1280, ColorScheme.LIGHT);
+        sendUntil("#drawing .leader", "anna · leader, local", a, heartbeat());
+        assertThat(visible("#links")).containsText(Pattern.compile("connected for \\d+ s"));
+
+        a.close();
+
+        assertThat(visible("#leader dd")).hasText("unknownwas anna");
+        assertThat(page.locator("#drawing .leader")).hasCount(0);
+        assertThat(visible("#drawing .member[data-key=a]")).hasAttribute("data-state", "bad");
+        assertThat(visible("#events"))
+                .containsText(Pattern.compile("The node of anna has been detached for [\\d.]+ m?s"));
+        browser.screenshot("sidecar-1280-no-node");
+
+        attach(optionsOfA());
+
+        assertThat(visible("#events")).containsText("The node of anna is attached again");
+    }
+
+    @Test
+    void shouldReplaceLiveMessagesWhenWatchingAgainAndResumeAfterRestart() throws Exception {
+        Sidecar sidecar = start(optionsOfA());
+        TestNode a = attach(optionsOfA());
+        open(1280, ColorScheme.LIGHT);
+        named(AriaRole.BUTTON, "Watch").click();
+        sendUntil("#tap ol", "MsgHeartbeat", a, heartbeat());
+        Instant seen = Instant.now();
+        LocalTime shown = LocalTime.parse(visible("#tap time").innerText());
+        assertThat(Math.floorMod(
+                        LocalTime.ofInstant(seen, Chromium.ZONE).toSecondOfDay() - shown.toSecondOfDay(), 86_400))
+                .as("seconds between the browser's time of day and that of the message")
+                .isLessThan(3_600);
+
+        named(AriaRole.BUTTON, "Stop").click();
+        named(AriaRole.COMBOBOX, "Type").selectOption("MsgApp");
+        named(AriaRole.BUTTON, "Watch").click();
+        Message.Builder append = heartbeat().toBuilder().setType(MessageType.MsgApp);
+        sendUntil("#tap-note", "^[1-9]", a, append.build());
+
+        assertThat(page.locator("#tap li b").allTextContents()).containsOnly("MsgApp");
+
+        sidecar.kill();
+        assertThat(visible("#tap-note")).containsText("retrying");
+        sendUntil(
+                "#tap ol",
+                "term 4",
+                startWithNode(optionsOfA()),
+                append.setTerm(4).build());
+    }
+
+    @Test
+    void shouldShowWhyRequestsAreRejected() throws Exception {
+        startWithNode(optionsOfA());
+        startB();
+        for (int i = 0; i < ApiSettings.MAX_READERS; i++) {
+            lines(nodeA.resolve("/v1/events"));
+            lines(nodeA.resolve("/v1/tap"));
+        }
+        String reason = json(get(nodeA.resolve("/v1/tap"))).get("error").getAsString();
+
+        open(1280, ColorScheme.LIGHT);
+        named(AriaRole.BUTTON, "Watch").click();
+
+        assertThat(visible("#tap-note")).containsText("status 503: " + reason);
+        assertThat(visible("#problems")).containsText("Events are unavailable. Request rejected with status 503: ");
+        assertThat(visible(HEADLINE)).hasText("The peer is connected");
+    }
+
+    @Test
+    void shouldAskAgainWhenTokenCannotBeSentInHeader() throws Exception {
+        TokenFile token = TokenFile.read(Files.writeString(directory.resolve("token"), "s3cret\n"));
+        start(Sidecars.options(Sidecars.A, peerA, Sidecars.B, peerB, nodeA, directory, Optional.of(token)));
+        open(400, ColorScheme.LIGHT);
+
+        page.fill("#token", "“s3cret”");
+        page.keyboard().press("Enter");
+
+        assertThat(visible("#ask")).containsText("Invalid token.");
+        page.reload();
+        page.fill("#token", "s3cret");
+        page.keyboard().press("Enter");
+        assertThat(visible(HEADLINE)).containsText("bert is unreachable");
     }
 
     private static Envelope inGroup(int group, MemberId member, MessageType type, int index) {

@@ -1,15 +1,32 @@
 // A client for the HTTP API of the process that serves the dashboard.
 
 const TOKEN = "rafthttp-token";
-const TIMEOUT_MILLIS = 10_000;
+const TIMEOUT_MILLIS = 5000;
+
+/** The server's tokens are printable ASCII. With other characters, fetch() may throw instead of sending the request. */
+const VALID_TOKEN = /^[!-~]+$/;
+
 const needsToken = document.querySelector('meta[name="token"]').content === "needed";
 
 /** Thrown when the API token is missing or invalid. */
 export class TokenError extends Error {}
 
+/** Thrown when the server responds with an error. The message contains the server's explanation. */
+class RejectedError extends Error {}
+
+/** Describes why a request failed. */
+export function failure(error) {
+  return error instanceof RejectedError ? error.message : "No response";
+}
+
 /** Stores the token for the lifetime of the tab. */
 export function useToken(token) {
   sessionStorage.setItem(TOKEN, token);
+}
+
+function invalidToken() {
+  sessionStorage.removeItem(TOKEN);
+  return new TokenError("Invalid token.");
 }
 
 async function request(path, headers, signal) {
@@ -17,19 +34,29 @@ async function request(path, headers, signal) {
   if (needsToken && !token) {
     throw new TokenError("");
   }
+  if (token && !VALID_TOKEN.test(token)) {
+    throw invalidToken();
+  }
   const response = await fetch(path, {
     headers: token ? { ...headers, Authorization: `Bearer ${token}` } : headers,
     cache: "no-store",
     signal,
   });
   if (response.status === 401) {
-    sessionStorage.removeItem(TOKEN);
-    throw new TokenError("Invalid token.");
+    throw invalidToken();
   }
   if (!response.ok) {
-    throw new Error(`${path} returned ${response.status}`);
+    // A proxy's error page is not JSON.
+    const isJson = response.headers.get("Content-Type")?.startsWith("application/json");
+    const reason = (isJson && (await response.json()).error) || response.statusText;
+    throw new RejectedError(`Request rejected with status ${response.status}${reason && `: ${reason}`}`);
   }
   return response;
+}
+
+/** Waits before a failed request is sent again. */
+export function retryDelay() {
+  return new Promise((again) => setTimeout(again, 1000));
 }
 
 /** Fetches a JSON document. */

@@ -92,7 +92,7 @@ export class Chart {
 
   /** Returns the x-axis range. The range is shortened if the page has not been open long enough to fill it. */
   #period(range) {
-    const now = Date.now() / 1000;
+    const now = this.#data[0].at(-1) ?? Date.now() / 1000;
     const first = Math.min(this.#data[0][0] ?? now, now - 60);
     return [Math.max(now - range, first), now];
   }

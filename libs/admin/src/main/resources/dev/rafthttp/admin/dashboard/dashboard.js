@@ -1,6 +1,6 @@
 // The dashboard's entry point. Polls the status every second and after each event.
 
-import { TokenError, fetchJson, events, metrics, useToken } from "./api.js";
+import { TokenError, failure, fetchJson, events, metrics, retryDelay, useToken } from "./api.js";
 import { Chart, PALETTE } from "./charts.js";
 import { $, children, element, mark, narrow, write } from "./dom.js";
 import { addEvent, forgetEvents, showEvents } from "./events.js";
@@ -23,10 +23,17 @@ const MAX_SNAPSHOT_ROWS = 12;
 
 const history = new History();
 const snapshots = new Map();
+let status;
 let cluster;
-let run;
 let seen = ALL_EVENTS;
-let lastResponse;
+let runOfEvents;
+
+/** Why the status is not being refreshed, or "" while it is. */
+let interruption = "";
+
+/** Why the events are not being read, or "" while they are. */
+let eventsInterruption = "";
+
 let first;
 let lastAnnouncement;
 
@@ -42,14 +49,28 @@ function healthy({ members, self, raft, nameOf }) {
   const subject = others === 1 ? "The peer is" : others === 2 ? `Both ${name} are` : `All ${others} ${name} are`;
   const all = `${subject} connected`;
   const led = raft.groups?.states.led;
-  const leaders =
-    led > 1 ? `${count(led)} groups have a leader` : raft.leader && `${nameOf(raft.leader)} is the leader`;
+  const leader = raft.leader && !raft.stale && `${nameOf(raft.leader)} is the leader`;
+  const leaders = led > 1 ? `${count(led)} groups have a leader` : leader;
   return ["good", leaders ? `${leaders}, and ${all.toLowerCase()}` : all];
 }
 
-function showVerdict() {
+/** Returns the state, the headline and the lines below it. */
+function verdict() {
+  if (interruption) {
+    const headline = cluster ? `Stale data from ${time(cluster.now)}` : interruption;
+    // A hidden tab is paused on purpose, so its title raises no alarm.
+    return [document.hidden ? "" : "bad", headline, cluster ? [interruption] : []];
+  }
   const [worst, ...others] = cluster.problems;
-  const [state, words] = worst ? [worst.severity === "critical" ? "bad" : "warn", worst.message] : healthy(cluster);
+  const lines = others.map((each) => each.message);
+  if (eventsInterruption) {
+    lines.push(`Events are unavailable. ${eventsInterruption}`);
+  }
+  return [...(worst ? [worst.severity === "critical" ? "bad" : "warn", worst.message] : healthy(cluster)), lines];
+}
+
+function showVerdict() {
+  const [state, words, lines] = verdict();
   mark($("verdict"), "data-state", state);
   write($("headline"), words);
   // Do not announce the headline to screen readers again if only its durations and counts have changed.
@@ -59,14 +80,17 @@ function showVerdict() {
   document.title = `${state === "bad" ? "● " : ""}${words} – rafthttp`;
   children(
     $("problems"),
-    others,
-    (each) => each.message,
+    [...new Set(lines)],
+    (each) => each,
     () => element("li"),
-    (item, each) => write(item, each.message),
+    write,
   );
+}
+
+function showNumbers() {
   const total = (kind) => cluster.links.reduce((all, each) => all + (history.rates(kind, each).at(-1) ?? 0), 0);
   const waiting = cluster.links.reduce((all, each) => all + each.waiting, 0);
-  const dropped = cluster.links.reduce((all, each) => all + each.droppedSum, 0);
+  const { dropped } = cluster;
   const parts = cluster.self
     ? [`${perSecond(total("sent"), "message", "messages")} sent`, `${rate(total("received"))} received`]
     : [perSecond(total("sent"), "message", "messages")];
@@ -89,11 +113,14 @@ const LANES = ["msgapp", "message", "pipeline"];
 
 function laneState([name, lane]) {
   const isPost = name === "pipeline";
-  const failure = !lane.attached && !isPost && lane.lastFailure ? `: ${cluster.plain(lane.lastFailure.reason)}` : "";
   const { compression, checksums } = lane.encoding;
   const features = [lane.batched && "batched", compression, checksums && "checksums"].filter(Boolean).join(", ");
-  const [state, word] = isPost ? ["", "posts"] : lane.attached ? ["good", "attached"] : ["bad", "detached"];
-  return [state, word, failure || (features && ` ${features}`)];
+  const attachment = !cluster.isCurrent ? ["", "unknown"] : lane.attached ? ["good", "attached"] : ["bad", "detached"];
+  const remarks = (isPost || lane.attached) && features ? [features] : [];
+  if (lane.lastFailure) {
+    remarks.push(`last failure at ${time(new Date(lane.lastFailure.time))}: ${cluster.plain(lane.lastFailure.reason)}`);
+  }
+  return [...(isPost ? ["", "posts"] : attachment), remarks.map((each) => ` · ${each}`).join("")];
 }
 
 function laneColumns(link) {
@@ -149,7 +176,7 @@ function showRaftCharts() {
   if (!$("log").hidden) {
     raftCharts.commits.show(
       "Committed",
-      history.times,
+      history.serverTimes,
       [{ name: "", values: history.commitRates(), color: "blue" }],
       WINDOW_SECONDS,
     );
@@ -160,7 +187,7 @@ function showRaftCharts() {
     }));
     raftCharts.lag.show(
       "Lag",
-      history.times,
+      history.serverTimes,
       lags.filter(({ values }) => values.some((each) => each !== null)),
       WINDOW_SECONDS,
     );
@@ -184,7 +211,9 @@ function showLink() {
   const [from, to] = [cluster.nameOf(link.from), cluster.nameOf(link.to)];
   write($("link-title"), `${from} → ${to}`);
   const facts = [link.urls.join(", "), `dialect ${link.dialect}`];
-  facts.push(link.activeSince ? `active since ${time(link.activeSince)}` : "inactive");
+  if (cluster.isCurrent) {
+    facts.push(link.activeSince ? `active since ${time(link.activeSince)}` : "inactive");
+  }
   if (link.droppedSum > 0) {
     facts.push(`dropped: ${reasons(link.dropped)}`);
   }
@@ -208,24 +237,25 @@ function showLink() {
   const byType = (kind) => history.ratesByType(kind, link).map(({ type, rates }) => ({ name: type, values: rates }));
   charts.sent.show(
     cluster.form === "relay" ? "Forwarded" : `Sent to ${to}`,
-    history.times,
+    history.serverTimes,
     byType("sent"),
     WINDOW_SECONDS,
   );
   charts.received.element.hidden = !cluster.self;
   if (cluster.self) {
-    charts.received.show(`Received from ${to}`, history.times, byType("received"), WINDOW_SECONDS);
+    charts.received.show(`Received from ${to}`, history.serverTimes, byType("received"), WINDOW_SECONDS);
   }
   charts.waiting.show(
     "Queued",
-    history.times,
+    history.serverTimes,
     [{ name: "all lanes", values: history.values("waiting", link) }],
     WINDOW_SECONDS,
   );
   const trips = history.roundTrips(link);
   charts.trips.element.hidden = trips.every((each) => each === null);
   if (!charts.trips.element.hidden) {
-    charts.trips.show("Round trip", history.times, [{ name: "mean", values: trips, spans: true }], WINDOW_SECONDS);
+    const mean = { name: "mean", values: trips, spans: true };
+    charts.trips.show("Round trip", history.serverTimes, [mean], WINDOW_SECONDS);
   }
 }
 
@@ -243,15 +273,20 @@ function snapshotRows() {
       return {
         ...each,
         id: isSent && id,
+        isSent,
+        transfer: [...(isSent ? [link.from, link.to] : [link.to, link.from]), each.group, each.term, each.index].join(),
         key: `${link.key} ${i}`,
         way: cluster.self ? `${isSent ? "To" : "From"} ${peer}` : ends,
       };
     }),
   );
-  inFlight.sort((a, b) => (a.state === "queued") - (b.state === "queued"));
-  const ids = new Set(inFlight.map(({ id }) => id));
+  // A relay or test cluster sees both ends of a transfer.
+  const sent = new Set(inFlight.filter(({ isSent }) => isSent).map(({ transfer }) => transfer));
+  const distinct = inFlight.filter(({ isSent, transfer }) => isSent || !sent.has(transfer));
+  distinct.sort((a, b) => (a.state === "queued") - (b.state === "queued"));
+  const ids = new Set(distinct.map(({ id }) => id));
   const others = [...snapshots.values()].reverse().filter(({ id }) => !ids.has(id));
-  return [...inFlight, ...others.map((each) => ({ ...each, key: each.id, way: `To ${cluster.nameOf(each.peer)}` }))];
+  return [...distinct, ...others.map((each) => ({ ...each, key: each.id, way: `To ${cluster.nameOf(each.peer)}` }))];
 }
 
 function showSnapshots() {
@@ -289,11 +324,24 @@ function showSnapshots() {
 }
 
 function show() {
+  if (!$("ask").hidden || (!status && !interruption)) {
+    return;
+  }
+  cluster = status && clusterOf(status, !interruption);
+  $("main").hidden = false;
+  mark($("main"), "data-status", !cluster ? "none" : interruption ? "stale" : "current");
+  live(...(interruption ? ["bad", "Not live"] : ["good", "Live"]));
+  showVerdict();
   if (!cluster) {
     return;
   }
-  $("main").hidden = false;
-  showVerdict();
+  const self = {
+    sidecar: `Sidecar for ${cluster.nameOf(cluster.self)}`,
+    relay: "Relay",
+    "test-cluster": "Test cluster",
+  }[cluster.form];
+  write($("who"), `${self} · cluster ${status.cluster}`);
+  showNumbers();
   showRaft(cluster);
   draw($("drawing"), cluster, history);
   showLinks($("links"), cluster, history, selected());
@@ -313,26 +361,25 @@ function live(state, word) {
 /** The AbortController of the current session, aborted when the page is hidden or the connection fails. */
 let watching;
 
-async function refresh() {
-  const status = await fetchJson("/v1/status");
-  lastResponse = new Date();
-  if (status.run !== run) {
-    run = status.run;
+async function refresh(signal) {
+  const next = await fetchJson("/v1/status");
+  signal.throwIfAborted();
+  if (next.run !== status?.run) {
     history.clear();
-    forgetEvents();
-    snapshots.clear();
   }
-  cluster = clusterOf(status);
-  const self = {
-    sidecar: `Sidecar for ${cluster.nameOf(cluster.self)}`,
-    relay: "Relay",
-    "test-cluster": "Test cluster",
-  }[cluster.form];
-  write($("who"), `${self} · cluster ${status.cluster}`);
+  status = next;
+  interruption = "";
+  history.clockOffset = (Date.parse(status.raft.time) - Date.now()) / 1000;
+  show();
 }
 
 function onEvent(kind, data, id) {
   seen = id;
+  if (kind === "run" && data.run !== runOfEvents) {
+    runOfEvents = data.run;
+    forgetEvents();
+    snapshots.clear();
+  }
   if (kind === "run" || kind === "snapshot-receiving") {
     return;
   }
@@ -343,7 +390,7 @@ function onEvent(kind, data, id) {
       return;
     }
   }
-  addEvent(kind, data, id);
+  addEvent(kind, data, id, cluster.now);
 }
 
 /** Runs a task periodically, or immediately on request. */
@@ -375,31 +422,35 @@ class Poller {
 
 const statuses = new Poller();
 
+/** Reads the events. A failure does not make the status stale, because the server limits only the event readers. */
+async function readEvents(signal) {
+  const onOpen = () => (eventsInterruption = "");
+  const onData = (...event) => {
+    onEvent(...event);
+    statuses.now();
+  };
+  while (!signal.aborted) {
+    const why = await events(seen, signal, onOpen, onData).then(() => "Disconnected", failure);
+    if (!signal.aborted) {
+      eventsInterruption = why;
+      statuses.now();
+      await retryDelay();
+    }
+  }
+}
+
 async function watch() {
   const end = new AbortController();
   watching = end;
+  eventsInterruption = "";
   try {
-    await refresh();
-    show();
+    await refresh(end.signal);
     await Promise.race([
-      events(
-        seen,
-        end.signal,
-        () => live("good", "Live"),
-        (...event) => {
-          onEvent(...event);
-          statuses.now();
-        },
-      ).then(() => {
-        throw new Error("event stream closed");
-      }),
+      readEvents(end.signal),
       statuses.run(
         end.signal,
         () => STATUS_MILLIS,
-        async () => {
-          await refresh();
-          show();
-        },
+        () => refresh(end.signal),
       ),
       // Computing a rate requires two samples, so collect the first few samples at a shorter interval.
       new Poller().run(
@@ -419,6 +470,7 @@ function askForToken(why) {
   $("ask").hidden = false;
   $("main").hidden = true;
   live("waiting", "Waiting for the token");
+  document.title = "Token required – rafthttp";
   write(
     $("token-note"),
     `${why} Enter the token from --node-token-file. It is stored until you close this tab.`.trim(),
@@ -430,6 +482,7 @@ function askForToken(why) {
       useToken($("token").value.trim());
       $("token").value = "";
       $("ask").hidden = true;
+      interruption = status ? "Connecting" : "";
       given();
     };
   });
@@ -444,6 +497,8 @@ function isShown() {
 document.addEventListener("visibilitychange", () => {
   if (document.visibilityState === "hidden") {
     watching?.abort();
+    interruption = "Paused while this tab is hidden";
+    show();
   }
 });
 window.addEventListener("hashchange", () => {
@@ -462,8 +517,9 @@ for (;;) {
     if (e instanceof TokenError) {
       await askForToken(e.message);
     } else if (document.visibilityState === "visible") {
-      live("bad", lastResponse ? `No response since ${time(lastResponse)}` : "No response");
-      await new Promise((again) => setTimeout(again, 1000));
+      interruption = failure(e);
+      show();
+      await retryDelay();
     }
   }
 }

@@ -26,39 +26,68 @@ export function forgetEvents() {
   recent.length = 0;
 }
 
-export function addEvent(kind, data, id) {
+/** @param now the server's time, for an event that has none */
+export function addEvent(kind, data, id, now) {
   // Skip "peer unreachable" rejections, which a relay emits for every stream request during an outage.
   if (!OUTAGE_EVENTS.has(kind) && !(kind === "request-rejected" && data.reason === "peer unreachable")) {
     recent.unshift({
       key: (SUBJECTS[kind]?.(data) ?? [kind, id]).join(),
       kind,
       data,
-      at: new Date(data.time ?? Date.now()),
+      at: new Date(data.time ?? now),
     });
     recent.length = Math.min(recent.length, MAX_EVENTS);
   }
 }
 
-function isPartOf({ kind, data, at }, { member, started, ended }) {
-  const isSymptom = kind === "lane-detached" || (kind === "request-rejected" && data.status >= 500);
+function isPartOf({ kind, data, at }, { member, started, ended, removed }) {
+  const isSymptom =
+    kind === "lane-detached" ||
+    (kind === "request-rejected" && data.status >= 500) ||
+    (kind === "member-removed" && removed);
   const isDuring = at >= Date.parse(started) - MARGIN_MILLIS && (!ended || at <= Date.parse(ended) + MARGIN_MILLIS);
-  return isSymptom && isDuring && [data.from, data.to, data.frontend].includes(member);
+  return isSymptom && isDuring && [data.from, data.to, data.frontend, data.member].includes(member);
 }
 
-function outageLine({ member, from, started, ended, interruptions, reason }, name) {
-  const lasted = span(((ended ? Date.parse(ended) : Date.now()) - Date.parse(started)) / 1000);
-  const repeats = interruptions > 1 ? ` (${count(interruptions)} disconnections)` : "";
-  const others = `from ${list(from.map(name).sort())} for ${lasted}${repeats}`;
+/** Returns whether an event is about the receiving half of a relayed snapshot whose sending half is also listed. */
+function isReceivingHalf({ kind, data, at }) {
+  const isSendingHalf = (other) =>
+    other.kind === kind &&
+    other.data.direction === "to" &&
+    other.data.from === data.from &&
+    other.data.to === data.to &&
+    Math.abs(other.at - at) < MARGIN_MILLIS;
+  // The relay accepts a snapshot only once it has forwarded it.
+  return kind === "snapshot-ended" && data.direction === "from" && (data.succeeded || recent.some(isSendingHalf));
+}
+
+function outageWords({ member, from, ended, removed, interruptions, reason }, seconds, name) {
+  const lasted = `for ${span(seconds)}${interruptions > 1 ? ` (${count(interruptions)} disconnections)` : ""}`;
+  if (from.length === 0) {
+    return ended
+      ? `The node of ${name(member)} is attached again. It was detached ${lasted}`
+      : `The node of ${name(member)} has been detached ${lasted}`;
+  }
   // Strip the peer ID, because the line already names the member.
   const why = reason ? `: ${reason.replace(/^peer \w+ cannot be reached at (\S+): (.*)/, "$2 ($1)")}` : "";
+  const unreachable = `unreachable from ${list(from.map(name).sort())} ${lasted}${why}`;
+  if (removed) {
+    // Removing a running member closes its links a moment before it is gone.
+    return `${name(member)} was removed${seconds < 1 ? "" : `. It had been ${unreachable}`}`;
+  }
+  return ended
+    ? `${name(member)} is reachable again. It was ${unreachable}`
+    : `${name(member)} has been ${unreachable}`;
+}
+
+function outageLine(outage, { nameOf, now }) {
+  const { member, started, ended, removed } = outage;
   return {
     key: `outage ${member} ${started}`,
-    at: new Date(started),
+    at: new Date(ended ?? started),
     isOpen: !ended,
-    state: ended ? "good" : "bad",
-    words: ended
-      ? `${name(member)} is reachable again. It was unreachable ${others}${why}`
-      : `${name(member)} has been unreachable ${others}${why}`,
+    state: removed ? "" : ended ? "good" : "bad",
+    words: outageWords(outage, (new Date(ended ?? now) - new Date(started)) / 1000, nameOf),
   };
 }
 
@@ -69,6 +98,7 @@ function isMirror(outage, all) {
     Math.abs(Date.parse(other.started) - Date.parse(outage.started)) < MARGIN_MILLIS && !other.ended === !outage.ended;
   return all.some(
     (other) =>
+      !outage.removed &&
       other.member < outage.member &&
       isSingle(outage, other.member) &&
       isSingle(other, outage.member) &&
@@ -76,16 +106,19 @@ function isMirror(outage, all) {
   );
 }
 
-export function showEvents(parent, { raft: { outages }, nameOf, plain }) {
+export function showEvents(parent, cluster) {
+  const { raft, nameOf, plain } = cluster;
+  const { outages } = raft;
+  const isRedundant = (event) => isReceivingHalf(event) || outages.some((outage) => isPartOf(event, outage));
   const newest = new Map();
-  for (const event of recent.filter((each) => !outages.some((outage) => isPartOf(each, outage)))) {
+  for (const event of recent.filter((each) => !isRedundant(each))) {
     if (!newest.has(event.key)) {
       const [state, words] = sentence(event.kind, event.data, nameOf);
       newest.set(event.key, { ...event, state, words });
     }
   }
   const lines = [
-    ...outages.filter((each) => !isMirror(each, outages)).map((each) => outageLine(each, nameOf)),
+    ...outages.filter((each) => !isMirror(each, outages)).map((each) => outageLine(each, cluster)),
     ...newest.values(),
   ];
   lines.sort((a, b) => Boolean(b.isOpen) - Boolean(a.isOpen) || b.at - a.at);

@@ -2,7 +2,7 @@
 
 import { element, mark, narrow, shape, write } from "./dom.js";
 import { showTable, stated, text } from "./table.js";
-import { ago, count, duration, rate } from "./words.js";
+import { between, count, duration, rate } from "./words.js";
 
 /**
  * Returns whether to show the links as a matrix. A list is too long with four or more members (twelve rows), or with
@@ -22,7 +22,7 @@ function sparkline(values) {
   return points.filter(Boolean).join(" ");
 }
 
-function listColumns({ self, links, nameOf }, history) {
+function listColumns({ self, links, nameOf, now }, history) {
   const name = (cell, link) => {
     if (!cell.firstChild) {
       cell.append(element("a", { href: `#${link.key}` }));
@@ -44,7 +44,7 @@ function listColumns({ self, links, nameOf }, history) {
     write(cell.lastChild, rate(all.at(-1)));
     mark(cell.querySelector("polyline"), "points", sparkline(all));
   };
-  const since = (link) => (link.activeSince && link.state === "good" ? ` for ${ago(link.activeSince)}` : "");
+  const since = (link) => (link.activeSince && link.state === "good" ? ` for ${between(link.activeSince, now)}` : "");
   return [
     { title: self ? "Peer" : "From → to", show: name },
     { title: "State", show: stated((link) => [link.state, link.word, since(link)]) },
@@ -79,9 +79,7 @@ function matrixColumns({ members, links }, history) {
     const word =
       link.state === "good"
         ? `${rate(history.rates("sent", link).at(-1))}/s`
-        : link.state === "bad"
-          ? "down"
-          : "partial";
+        : ({ bad: "down", warn: "partial" }[link.state] ?? link.word);
     const counts = [
       link.waiting > 0 && `${count(link.waiting)} queued`,
       link.droppedSum > 0 && `${count(link.droppedSum)} dropped`,

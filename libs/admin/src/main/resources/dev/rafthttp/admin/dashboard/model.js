@@ -1,6 +1,6 @@
 // Normalizes the sidecar and relay responses of GET /v1/status and GET /metrics into a common model.
 
-import { withoutExceptions } from "./words.js";
+import { withLocalTimes, withoutExceptions } from "./words.js";
 
 const STREAMS = ["msgapp", "message"];
 
@@ -138,33 +138,43 @@ function ofTestCluster(status) {
   };
 }
 
-/** Builds the cluster model from a status document, with a summary state for each member and link. */
-export function clusterOf(status) {
+/**
+ * Builds the cluster model from a status document, with a summary state for each member and link.
+ *
+ * @param isCurrent false if the document could not be refreshed, in which case no state is known
+ */
+export function clusterOf(status, isCurrent) {
   const cluster = status.proxies ? ofRelay(status) : status.members ? ofTestCluster(status) : ofSidecar(status);
-  cluster.raft = status.raft;
-  cluster.problems = status.problems;
-  cluster.nameOf = (id) => cluster.names.get(id) || id;
+  cluster.isCurrent = isCurrent;
+  cluster.now = new Date(status.raft.time);
+  cluster.raft = { ...status.raft, stale: status.raft.stale || !isCurrent };
+  cluster.problems = status.problems.map((each) => ({ ...each, message: withLocalTimes(each.message) }));
+  cluster.dropped = status.dropped;
+  cluster.nameOf = (id) => cluster.names.get(id) || status.names?.[id] || id;
   // Replace member IDs with names only if they have at least eight hex digits. Shorter matches could be ordinary words
   // or numbers.
-  cluster.plain = (text) => withoutExceptions(text).replace(/\b[0-9a-f]{8,16}\b/g, cluster.nameOf);
+  cluster.plain = (text) => withLocalTimes(withoutExceptions(text)).replace(/\b[0-9a-f]{8,16}\b/g, cluster.nameOf);
   const byName = (a, b) => cluster.nameOf(a).localeCompare(cluster.nameOf(b), "en", { numeric: true });
   const members = [...cluster.names.keys()].sort((a, b) => (b === cluster.self) - (a === cluster.self) || byName(a, b));
   cluster.links.sort((a, b) => byName(a.from, b.from) || byName(a.to, b.to));
+  const { unreachable, withoutNode } = status.raft;
   cluster.members = members.map((id) => ({
     id,
     name: cluster.nameOf(id),
-    isReached: !status.raft.unreachable.includes(id),
+    state: !isCurrent ? "" : unreachable.includes(id) || withoutNode.includes(id) ? "bad" : "good",
   }));
-  const lost = new Set(cluster.members.filter((each) => !each.isReached).map((each) => each.id));
   for (const each of cluster.links) {
-    [each.state, each.word] = stateOf(each, lost);
+    [each.state, each.word] = isCurrent ? stateOf(each, status.raft) : ["", "unknown"];
   }
   return cluster;
 }
 
-function stateOf(link_, lost) {
-  if (lost.has(link_.to) || lost.has(link_.from)) {
+function stateOf(link_, { unreachable, withoutNode }) {
+  if (unreachable.includes(link_.to) || unreachable.includes(link_.from)) {
     return ["bad", "unreachable"];
+  }
+  if (withoutNode.includes(link_.from)) {
+    return ["warn", "no local node"];
   }
   if (!link_.activeSince) {
     return ["bad", "not connected"];
@@ -198,10 +208,17 @@ export const WINDOW_SECONDS = 900;
 
 /** Recent metric samples for each link. The samples are kept in memory and are lost when the page is reloaded. */
 export class History {
-  /** The sample times in seconds, as uPlot requires. */
+  /** The sample times in seconds, as uPlot requires. They are from the browser's clock. */
   times = [];
+  /** How many seconds the server's clock is ahead of the browser's. */
+  clockOffset = 0;
   /** Sample values, keyed first by series kind and link and then by message type ("" if the metric has no type). */
   #values = new Map();
+
+  /** The sample times by the server's clock, so that the charts agree with the events. */
+  get serverTimes() {
+    return this.times.map((each) => each + this.clockOffset);
+  }
 
   clear() {
     this.times = [];

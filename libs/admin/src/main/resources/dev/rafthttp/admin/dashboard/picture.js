@@ -8,6 +8,9 @@ const WIDTH = 360;
 /** Arrows are labeled with their rates only up to this cluster size. Larger diagrams have no room for labels. */
 const MAX_LABELED_MEMBERS = 3;
 
+/** The longest name that fits beside its neighbors. */
+const MAX_NAME_CHARACTERS = 14;
+
 /** Distance from a member's center to its arrows. */
 const CLEARANCE = 24;
 
@@ -62,7 +65,7 @@ function arrow(direction, from, to, hasNumber) {
     x: from.x + along.x * forward - along.y * right,
     y: from.y + along.y * forward + along.x * right,
   });
-  const isUp = direction.state !== "bad";
+  const isUp = direction.state === "good" || direction.state === "warn";
   const width = isUp ? Math.min(6, 1 + 1.2 * Math.log10(1 + (direction.rate ?? 0))) : 1.5;
   const side = 6;
   const head = 3 + width / 2;
@@ -89,17 +92,31 @@ function arrow(direction, from, to, hasNumber) {
   );
 }
 
-function node(member, { x, y }, isAbove, cluster) {
-  const isLeader = member.id === cluster.raft.leader;
-  const name = member.name.length > 14 ? `${member.name.slice(0, 13)}…` : member.name;
-  const roles = [isLeader && "leader", member.id === (cluster.self ?? cluster.local) && "local"]
+/**
+ * Shortens long names by omitting their middle. The omission moves until no two labels are equal. If that is
+ * impossible, the names stay whole.
+ */
+function labels(names) {
+  const kept = MAX_NAME_CHARACTERS - 1;
+  const shortened = (head) =>
+    names.map((name) =>
+      name.length > MAX_NAME_CHARACTERS ? `${name.slice(0, head)}…${name.slice(name.length - kept + head)}` : name,
+    );
+  return [4, kept, 0].map(shortened).find((all) => new Set(all).size === new Set(names).size) ?? names;
+}
+
+function node(member, name, { x, y }, isAbove, cluster) {
+  const { leader, stale } = cluster.raft;
+  const isLeader = member.id === leader && !stale;
+  const role = member.id === leader && (stale ? "last leader" : "leader");
+  const roles = [role, member.id === (cluster.self ?? cluster.local) && "local"]
     .filter(Boolean)
     .join(", ");
   return shape(
     "g",
     {
       class: isLeader ? "member leader" : "member",
-      "data-state": member.isReached ? "good" : "bad",
+      "data-state": member.state,
       "data-key": member.id,
     },
     ...(isLeader ? [shape("circle", { class: "halo", cx: x, cy: y, r: 16 })] : []),
@@ -116,14 +133,15 @@ export function draw(svg, cluster, history) {
   const arrows = directions(cluster, history).map((each) =>
     arrow(each, at.get(each.from), at.get(each.to), members.length <= MAX_LABELED_MEMBERS),
   );
+  const names = labels(members.map((member) => member.name));
   const nodes = members.map((member, i) =>
-    node(member, all[i], members.length > 2 && all[i].y < height / 2 - 10, cluster),
+    node(member, names[i], all[i], members.length > 2 && all[i].y < height / 2 - 10, cluster),
   );
   const words = links.map((link) => `${nameOf(link.from)} to ${nameOf(link.to)}: ${link.word}`);
   svg.setAttribute("viewBox", `0 0 ${WIDTH} ${height}`);
   svg.setAttribute(
     "aria-label",
-    [...(raft.leader ? [`${nameOf(raft.leader)} is the leader`] : []), ...words].join(". "),
+    [...(raft.leader && !raft.stale ? [`${nameOf(raft.leader)} is the leader`] : []), ...words].join(". "),
   );
   svg.replaceChildren(...arrows, ...nodes);
 }

@@ -12,44 +12,55 @@ function showFact(id, state, value, remark) {
   write($(id).querySelector("small"), remark);
 }
 
-function showFacts({ raft, nameOf }) {
-  $("raft").hidden = !raft.quorum;
-  if (!raft.quorum) {
-    return;
+function leaderFact({ raft, nameOf }, staleness) {
+  if (!raft.leader) {
+    const was = raft.lastLeader ? `was ${nameOf(raft.lastLeader)}` : "";
+    return raft.state === "leaderless" ? ["bad", "none", was] : ["warn", "unknown", was];
+  }
+  if (raft.stale) {
+    return ["stale", nameOf(raft.leader), staleness];
   }
   const won = raft.elections.find((each) => each.group === "0" && each.term === raft.term && each.outcome === "won");
-  if (raft.leader) {
-    showFact("leader", "", nameOf(raft.leader), won ? `since ${time(new Date(won.ended))}` : "");
-  } else {
-    const isLost = raft.state === "leaderless";
-    showFact(
-      "leader",
-      isLost ? "bad" : "warn",
-      isLost ? "none" : "silent",
-      raft.lastLeader ? `was ${nameOf(raft.lastLeader)}` : "",
-    );
+  return ["", nameOf(raft.leader), won?.ended ? `since ${time(new Date(won.ended))}` : ""];
+}
+
+function quorumFact({ quorum, stale }, staleness) {
+  if (!quorum) {
+    return ["warn", "unknown", ""];
   }
-  showFact("term", "", known(raft.term, count), "");
-  showFact(
-    "commit",
-    "",
-    known(raft.commit, count),
-    raft.commit ? perSecond(raft.commitsPerSecond, "entry", "entries") : "",
-  );
-  const { connected, voters, needed, tolerates, assumed } = raft.quorum;
+  const { connected, voters, needed, tolerates, assumed } = quorum;
+  const value = `${connected} of ${voters}`;
+  const state = tolerates < 0 ? "bad" : connected < voters ? "warn" : "";
+  if (stale && tolerates > 0) {
+    return ["stale", value, staleness];
+  }
   const spare =
     tolerates < 0
       ? `needs ${needed}`
       : tolerates === 0
         ? "cannot tolerate a failure"
         : plural(tolerates, "tolerates 1 failure", "tolerates # failures");
-  const state = tolerates < 0 ? "bad" : connected < voters ? "warn" : "";
-  showFact("quorum", state, `${connected} of ${voters}`, assumed ? `${spare}, assuming no learners` : spare);
+  return [state, value, [spare, assumed && "assuming no learners", staleness].filter(Boolean).join(", ")];
 }
 
-function followerState({ responding, match, lagSeconds }) {
+function showFacts(cluster) {
+  const { raft, isCurrent } = cluster;
+  $("raft").hidden = !raft.quorum && !raft.lastLeader;
+  const staleness = !raft.stale ? "" : isCurrent ? `stale for ${span(raft.silentSeconds)}` : "stale";
+  const state = raft.stale ? "stale" : "";
+  showFact("leader", ...leaderFact(cluster, staleness));
+  showFact("term", state, known(raft.term, count), "");
+  const progress = raft.commit ? staleness || perSecond(raft.commitsPerSecond, "entry", "entries") : "";
+  showFact("commit", state, known(raft.commit, count), progress);
+  showFact("quorum", ...quorumFact(raft, staleness));
+}
+
+function followerState({ responding, match, lagSeconds }, isStale) {
   if (!responding) {
     return ["bad", "no response"];
+  }
+  if (isStale) {
+    return ["", "unknown"];
   }
   if (match === undefined) {
     return ["warn", "probing"];
@@ -59,12 +70,13 @@ function followerState({ responding, match, lagSeconds }) {
 
 function showFollowers({ raft, nameOf }) {
   $("followers").hidden = !raft.leader || raft.followers.length === 0;
+  const lag = (value, format) => known(raft.stale ? undefined : value, format);
   const columns = [
     { title: "Member", show: text((each) => nameOf(each.member)) },
-    { title: "State", show: stated(followerState) },
+    { title: "State", show: stated((each) => followerState(each, raft.stale)) },
     { title: "Match index", show: text((each) => known(each.match, count)), isNumber: true, isHidden: narrow.matches },
-    { title: "Lag (entries)", show: text((each) => known(each.lagEntries, count)), isNumber: true },
-    { title: "Lag (time)", show: text((each) => known(each.lagSeconds, span)), isNumber: true },
+    { title: "Lag (entries)", show: text((each) => lag(each.lagEntries, count)), isNumber: true },
+    { title: "Lag (time)", show: text((each) => lag(each.lagSeconds, span)), isNumber: true },
   ];
   const rows = [...raft.followers].sort((a, b) =>
     nameOf(a.member).localeCompare(nameOf(b.member), "en", { numeric: true }),
@@ -77,6 +89,9 @@ function outcome(election, name) {
   if (election.outcome === "open") {
     return ["bad", `No winner yet after ${plural(campaigns, "1 campaign", "# campaigns")}`];
   }
+  if (election.outcome === "unknown") {
+    return ["", `Outcome unknown after ${plural(campaigns, "1 campaign", "# campaigns")}`];
+  }
   if (election.outcome === "failed") {
     return ["warn", `${name(winner)} remained leader in term ${count(term)}`];
   }
@@ -87,7 +102,7 @@ function outcome(election, name) {
 
 function cause({ initiator, transfer, previousLeader, silentSeconds }, name) {
   if (!initiator) {
-    return "No vote request was observed.";
+    return "Its time and first candidate are unknown.";
   }
   if (transfer) {
     return `Started by ${name(initiator)} for a leadership transfer.`;
@@ -95,24 +110,25 @@ function cause({ initiator, transfer, previousLeader, silentSeconds }, name) {
   if (initiator === previousLeader) {
     return `Started by ${name(initiator)} after stepping down.`;
   }
-  const silence = previousLeader ? `, ${span(silentSeconds)} after the last message from ${name(previousLeader)}` : "";
+  const silence =
+    silentSeconds === undefined ? "" : `, ${span(silentSeconds)} after the last message from ${name(previousLeader)}`;
   return `Started by ${name(initiator)}${silence}.`;
 }
 
 function showElections({ raft, nameOf }) {
-  $("elections").hidden = raft.state === "unknown" && !raft.groups;
+  $("elections").hidden = raft.state === "unknown" && !raft.groups && raft.elections.length === 0;
   const make = ({ started }) =>
     element(
       "li",
       {},
-      element("time", { datetime: started }, time(new Date(started))),
+      started ? element("time", { datetime: started }, time(new Date(started))) : element("time", {}, "–"),
       element("span", { class: "mark", "aria-hidden": "true" }),
       element("div", {}, element("b"), element("small")),
     );
   children(
     $("elections").querySelector("ol"),
     raft.elections,
-    (each) => `${each.group} ${each.started}`,
+    (each) => `${each.group} ${each.started ?? `${each.term} ${each.winner}`}`,
     make,
     (row, each) => {
       const [state, words] = outcome(each, nameOf);
@@ -133,13 +149,14 @@ function showGroups({ raft: { groups }, members, nameOf }) {
   if (!groups) {
     return;
   }
-  const { led, quiet, leaderless } = groups.states;
+  const { led, quiet, leaderless, unknown } = groups.states;
   const parts = [`${count(led)} with a leader`, `${count(leaderless)} without`, quiet > 0 && `${count(quiet)} quiet`];
   parts.push(
+    unknown > 0 && `${count(unknown)} unknown`,
     groups.untrackedMessages > 0 &&
       `${plural(groups.untrackedMessages, "1 message", "# messages")} from untracked groups`,
   );
-  write($("groups-title"), plural(led + quiet + leaderless, "1 group", "# groups"));
+  write($("groups-title"), plural(led + quiet + leaderless + unknown, "1 group", "# groups"));
   write($("groups-facts"), parts.filter(Boolean).join(" · "));
   const share = (cell, { id, name }) => {
     if (!cell.firstChild) {

@@ -1,8 +1,8 @@
 // The live message view, which reads the tap on demand.
 
-import { lines } from "./api.js";
+import { failure, lines, retryDelay } from "./api.js";
 import { children, element, mark, write } from "./dom.js";
-import { plural } from "./words.js";
+import { plural, time } from "./words.js";
 
 /** Maximum number of lines to show. Older lines are discarded. */
 const MAX_LINES = 200;
@@ -41,6 +41,7 @@ export function tap(name) {
   type.append(...TYPES.map((each) => element("option", {}, each)));
   let reading = null;
   let seen = 0;
+  let interruption = "";
   let newest = [];
   let isDrawn = true;
 
@@ -54,7 +55,7 @@ export function tap(name) {
       () => {},
     );
     shown.hidden = newest.length === 0;
-    write(note, plural(seen, "1 message", "# messages"));
+    write(note, plural(seen, "1 message", "# messages") + (reading && interruption ? ` · ${interruption}` : ""));
   }
 
   function row(line) {
@@ -63,7 +64,7 @@ export function tap(name) {
       ? element(
           "li",
           {},
-          element("time", {}, at.slice(11, 23)),
+          element("time", {}, time(new Date(at), 3)),
           ` ${name(from)} → ${name(to)} `,
           element("b", {}, type_),
           ` ${rest}`,
@@ -83,21 +84,27 @@ export function tap(name) {
     }
   }
 
+  function setInterruption(words) {
+    interruption = words;
+    draw();
+  }
+
+  /** Replaces the rows with the messages of the selected type, until the user stops it. */
   async function read() {
-    const end = new AbortController();
-    reading = end;
+    reading = new AbortController();
+    const { signal } = reading;
     seen = 0;
     newest = [];
-    try {
-      const query = type.value ? `?type=${type.value}` : "";
-      await lines(`/v1/tap${query}`, { Accept: "text/plain" }, end.signal, () => write(note, "0 messages"), onLines);
-    } catch (e) {
-      if (!end.signal.aborted) {
-        write(note, `Stopped: ${e.message}`);
-      }
-    } finally {
-      if (reading === end) {
-        stop();
+    setInterruption("");
+    const path = `/v1/tap${type.value ? `?type=${type.value}` : ""}`;
+    while (!signal.aborted) {
+      const why = await lines(path, { Accept: "text/plain" }, signal, () => setInterruption(""), onLines).then(
+        () => "Disconnected",
+        failure,
+      );
+      if (!signal.aborted) {
+        setInterruption(`${why}; retrying`);
+        await retryDelay();
       }
     }
   }
@@ -107,6 +114,7 @@ export function tap(name) {
     reading = null;
     mark(button, "aria-pressed", "false");
     write(button, "Watch");
+    draw();
   }
 
   button.addEventListener("click", () => {

@@ -2,6 +2,7 @@
 
 const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 const short = new Intl.NumberFormat("en", { maximumSignificantDigits: 2 });
+const DATE_AND_TIME = { dateStyle: "medium", timeStyle: "medium" };
 
 /** Formats an integer with thousands separators. */
 export function count(value) {
@@ -31,9 +32,9 @@ export function duration(nanos) {
     : `${short.format(millis / 1000)} s`;
 }
 
-/** Formats the time elapsed since a date. */
-export function ago(date) {
-  return roughly(Math.max(0, Math.round((Date.now() - date.getTime()) / 1000)));
+/** Formats the time between two dates, which must come from the same clock. */
+export function between(start, end) {
+  return roughly(Math.max(0, Math.round((end - start) / 1000)));
 }
 
 /** Formats a duration given in seconds. */
@@ -85,8 +86,15 @@ export function saved({ bytesBefore, bytesAfter }) {
   return percent < 0 ? `added ${-percent} %` : `saved ${percent} %`;
 }
 
-export function time(date) {
-  return date.toLocaleTimeString("en-GB");
+/** Formats the time of day. Like all times on the page, it is in the browser's time zone. */
+export function time(date, fractionalSecondDigits) {
+  const fields = { hour: "2-digit", minute: "2-digit", second: "2-digit", fractionalSecondDigits };
+  return date.toLocaleTimeString("en-GB", fields);
+}
+
+/** Converts the UTC timestamps in a server's text to the browser's time zone. */
+export function withLocalTimes(text) {
+  return text.replace(/\b\d{4}-\d\d-\d\dT[\d:.]+Z/g, (utc) => new Date(utc).toLocaleString("en-GB", DATE_AND_TIME));
 }
 
 /** Joins items as an English list. */
