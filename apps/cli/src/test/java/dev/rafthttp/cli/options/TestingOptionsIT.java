@@ -84,4 +84,19 @@ class TestingOptionsIT {
             assertThat(process.terminate()).isZero();
         }
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"sidecar", "relay"})
+    void shouldListFaultRuleInStatus(String command) throws Exception {
+        try (ChildProcess process = start(command, "--enable-faults")) {
+            HttpRequest put = HttpRequest.newBuilder(api.resolve("/v1/faults"))
+                    .header("Content-Type", "application/json")
+                    .PUT(BodyPublishers.ofString("{\"rules\": [{\"action\": \"drop\"}]}"))
+                    .build();
+            assertThat(http.send(put, BodyHandlers.discarding()).statusCode()).isEqualTo(200);
+
+            assertThat(request("GET", "/v1/status").body()).contains("Fault rule: drop all messages");
+            assertThat(process.terminate()).isZero();
+        }
+    }
 }
