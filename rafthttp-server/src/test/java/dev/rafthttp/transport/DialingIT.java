@@ -134,7 +134,11 @@ class DialingIT {
 
         assertThat(a.urls()).extracting(URI::getScheme).containsExactly("http");
         assertStreamDelivery(a);
-        await().until(() -> b.status().peers().get(0).lanes().get(Lane.MESSAGE).attached());
+        // A member that requires client certificates does not dial the plain listener.
+        if (!kind.equals("certificate")) {
+            await().until(() ->
+                    b.status().peers().get(0).lanes().get(Lane.MESSAGE).attached());
+        }
     }
 
     @Test

@@ -64,9 +64,8 @@ final class PeerHttpClient {
     PeerHttpClient(TransportRuntime runtime) {
         TransportConfig config = runtime.environment().config();
         Executor executor = runtime.threads();
-        HttpClientTransportOverHTTP transport = config.tlsContext()
-                .map(given -> ClientTls.transport(given.context()))
-                .orElseGet(() -> ClientTls.transport(runtime.tls()));
+        HttpClientTransportOverHTTP transport =
+                config.tlsContext().map(ClientTls::transport).orElseGet(() -> ClientTls.transport(runtime.tls()));
         // Reconnect periodically to detect a change of the peer's certificate, which renews the streams.
         runtime.tls()
                 .ifPresent(files -> ClientTls.limitAge(transport, files.files().renewalStep()));

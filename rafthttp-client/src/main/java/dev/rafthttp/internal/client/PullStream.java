@@ -98,13 +98,6 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
 
     @Override
     public void open() {
-        // This stream carries inbound messages, so it needs the same authentication as requests to our server.
-        if (environment.config().requiresCertificates() && !HttpScheme.HTTPS.is(url.getScheme())) {
-            ended.set(true);
-            listener.rejected(new PeerUnreachableException("cannot dial peer " + peer.id() + " at " + url
-                    + ": certificate authentication requires an https URL"));
-            return;
-        }
         request.send(this::onComplete);
     }
 

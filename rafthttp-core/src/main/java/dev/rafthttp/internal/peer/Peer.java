@@ -105,7 +105,7 @@ public final class Peer {
         this.id = id;
         this.dialect = dialect;
         this.remote = remote;
-        this.urls = new UrlPicker(urls);
+        this.urls = new UrlPicker(urls, config.requiresCertificates());
         this.events = new PeerEvents(
                 config,
                 id,

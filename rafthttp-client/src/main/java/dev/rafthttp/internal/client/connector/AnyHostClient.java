@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.client.connector;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.net.UrlHost;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -19,6 +20,7 @@ import org.eclipse.jetty.client.HttpClientTransport;
 import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.http.HttpCookieStore;
+import org.eclipse.jetty.http.HttpScheme;
 import org.eclipse.jetty.util.Promise;
 import org.eclipse.jetty.util.SocketAddressResolver;
 import org.eclipse.jetty.util.component.LifeCycle;
@@ -26,6 +28,9 @@ import org.eclipse.jetty.util.component.LifeCycle;
 /**
  * An HTTP client that supports all host names accepted by {@link UrlHost}, including those that Jetty would reject,
  * such as {@code a_b}, and hosts with several addresses, of which some may not work.
+ *
+ * <p>Every request to a peer or to a relay's next hop gets its connection from this class. It therefore enforces that a
+ * member that requires client certificates never connects without TLS.
  */
 public class AnyHostClient extends HttpClient {
     /** A placeholder host that passes Jetty's validation. It is replaced before the request is sent. */
@@ -186,6 +191,12 @@ public class AnyHostClient extends HttpClient {
 
     @Override
     public void newConnection(Destination destination, Promise<Connection> promise) {
+        if (ClientTls.requiresHttps(getHttpClientTransport())
+                && !HttpScheme.HTTPS.is(destination.getOrigin().getScheme())) {
+            promise.failed(new PeerUnreachableException(
+                    "mutual TLS requires an https URL, so nothing was sent; change the peer's URL to https"));
+            return;
+        }
         super.newConnection(destination, Promise.from(promise::succeeded, failure -> {
             if (failure instanceof ConnectRestarted) {
                 newConnection(destination, promise);

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.client.connector;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.config.TransportConfig.TlsContext;
 import dev.rafthttp.internal.jetty.ReloadingTls;
 import dev.rafthttp.internal.jetty.TrustSweep;
 import dev.rafthttp.internal.peer.dial.Connector;
@@ -23,6 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.HttpClientTransport;
 import org.eclipse.jetty.client.Origin;
 import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
@@ -50,13 +52,18 @@ public final class ClientTls {
     }
 
     /** Creates the HTTP transport for dialing peers with a user-supplied context. */
-    public static HttpClientTransportOverHTTP transport(SSLContext context) {
+    public static HttpClientTransportOverHTTP transport(TlsContext given) {
         SslContextFactory.Client tls = new SslContextFactory.Client();
-        tls.setSslContext(context);
+        tls.setSslContext(given.context());
         tls.setSNIProvider(new ServerNames());
         PeerConnector connector = new PeerConnector((member, certificate) -> {});
         connector.setSslContextFactory(tls);
-        return configure(new HttpClientTransportOverHTTP(connector));
+        return configure(new TlsTransport(connector, given.clientCertAuth()));
+    }
+
+    /** Returns whether the transport dials for a member that requires client certificates. */
+    static boolean requiresHttps(HttpClientTransport transport) {
+        return transport instanceof TlsTransport tls && tls.isMutual;
     }
 
     private static HttpClientTransportOverHTTP configure(HttpClientTransportOverHTTP transport) {
@@ -216,13 +223,23 @@ public final class ClientTls {
                 + certificate.getSerialNumber().toString(16) + ")";
     }
 
+    /** The transport of a member with TLS settings. */
+    private static class TlsTransport extends HttpClientTransportOverHTTP {
+        private final boolean isMutual;
+
+        TlsTransport(PeerConnector connector, boolean isMutual) {
+            super(connector);
+            this.isMutual = isMutual;
+        }
+    }
+
     /** A transport whose connections use the most recently loaded certificates. Thread-safe. */
-    private static final class PeerTransport extends HttpClientTransportOverHTTP {
+    private static final class PeerTransport extends TlsTransport {
         private final TlsReloader files;
         private final Map<MemberId, PeerCertificate> presented;
 
         PeerTransport(TlsReloader files, Map<MemberId, PeerCertificate> presented) {
-            super(connector(files, presented));
+            super(connector(files, presented), files.files().clientCertAuth());
             this.files = files;
             this.presented = presented;
         }

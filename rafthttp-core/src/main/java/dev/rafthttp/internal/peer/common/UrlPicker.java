@@ -23,7 +23,12 @@ public final class UrlPicker {
      */
     public static final int FALLBACK_FAILURES = 4;
 
+    private final boolean requiresHttps;
+
     private volatile List<URI> urls;
+
+    /** The configured URLs that take turns, into which {@link #index} points. */
+    @GuardedBy("this") private List<URI> candidates;
 
     @GuardedBy("this") private int index;
 
@@ -38,14 +43,27 @@ public final class UrlPicker {
     /** The advertised URL that is dialed instead of the configured ones, if any. */
     @GuardedBy("this") private @Nullable URI fallback;
 
-    /** @throws IllegalArgumentException if {@code urls} is empty or contains an invalid URL */
-    public UrlPicker(List<URI> urls) {
+    /**
+     * @param requiresHttps whether to skip {@code http} URLs, such as the old ones in a replayed log
+     * @throws IllegalArgumentException if {@code urls} is empty or contains an invalid URL
+     */
+    public UrlPicker(List<URI> urls, boolean requiresHttps) {
+        this.requiresHttps = requiresHttps;
         this.urls = PeerUrls.check(urls);
+        candidates = candidatesOf(this.urls);
+    }
+
+    /** Keeps the URLs if none is usable. The HTTP client rejects them, and that failure reaches the log and Raft. */
+    private List<URI> candidatesOf(List<URI> all) {
+        List<URI> usable = all.stream()
+                .filter(url -> !requiresHttps || url.getScheme().equals("https"))
+                .toList();
+        return usable.isEmpty() ? all : usable;
     }
 
     /** Returns the URL to dial. */
     public synchronized URI pick() {
-        return fallback == null ? urls.get(index) : fallback;
+        return fallback == null ? candidates.get(index) : fallback;
     }
 
     /** Returns the configured URLs in order. */
@@ -55,8 +73,8 @@ public final class UrlPicker {
 
     /** Advances to the next configured URL after a failure, unless the failed URL is no longer the current one. */
     public synchronized void unreachable(URI url) {
-        if (url.equals(urls.get(index))) {
-            index = (index + 1) % urls.size();
+        if (url.equals(candidates.get(index))) {
+            index = (index + 1) % candidates.size();
         }
     }
 
@@ -83,6 +101,7 @@ public final class UrlPicker {
             index = 0;
         }
         urls = checked;
+        candidates = candidatesOf(checked);
         return hasMoved;
     }
 
@@ -97,10 +116,10 @@ public final class UrlPicker {
 
     /** Records a successful dial. */
     public synchronized void reached(URI url) {
-        if (urls.contains(url)) {
+        if (candidates.contains(url)) {
             isConfigurationProven = true;
             if (fallback != null) {
-                index = urls.indexOf(url);
+                index = candidates.indexOf(url);
             }
             endFallback();
         }
@@ -115,7 +134,7 @@ public final class UrlPicker {
 
     /** Returns whether failed dials would lead to another URL. */
     public synchronized boolean hasAlternative() {
-        return urls.size() > 1 || mayHaveMoved();
+        return candidates.size() > 1 || mayHaveMoved();
     }
 
     @GuardedBy("this") private boolean mayHaveMoved() {

@@ -13,12 +13,30 @@ class UrlPickerTest {
     private static final URI C = URI.create("http://c:2380");
     private static final URI MOVED = URI.create("http://moved:2380");
 
-    private final UrlPicker picker = new UrlPicker(List.of(A, B, C));
+    private final UrlPicker picker = new UrlPicker(List.of(A, B, C), false);
 
     @Test
     void shouldKeepPickingSameUrlUntilFailure() {
         assertThat(picker.pick()).isEqualTo(A);
         assertThat(picker.pick()).isEqualTo(A);
+    }
+
+    @Test
+    void shouldSkipHttpUrlsWhenHttpsIsRequired() {
+        URI first = URI.create("https://a:2380");
+        URI second = URI.create("https://b:2380");
+        UrlPicker mutual = new UrlPicker(List.of(A, first, B, second), true);
+
+        assertThat(mutual.pick()).isEqualTo(first);
+        mutual.dialFailed(first);
+        assertThat(mutual.pick()).isEqualTo(second);
+        mutual.dialFailed(second);
+        assertThat(mutual.pick()).isEqualTo(first);
+
+        mutual.update(List.of(C, second));
+        assertThat(mutual.pick()).isEqualTo(second);
+        assertThat(mutual.hasAlternative()).isFalse();
+        assertThat(mutual.urls()).containsExactly(C, second);
     }
 
     @Test
@@ -41,7 +59,7 @@ class UrlPickerTest {
 
     @Test
     void shouldRotatePastDuplicateUrls() {
-        UrlPicker repeated = new UrlPicker(List.of(A, A, B));
+        UrlPicker repeated = new UrlPicker(List.of(A, A, B), false);
 
         repeated.unreachable(A);
         repeated.unreachable(A);

@@ -46,7 +46,7 @@ class PipelineTest {
 
     private final PeerFixture fixture = new PeerFixture();
     private final ScriptedPoster poster = new ScriptedPoster();
-    private final UrlPicker urls = new UrlPicker(List.of(A, B));
+    private final UrlPicker urls = new UrlPicker(List.of(A, B), false);
     private final RecordingStats stats = new RecordingStats(fixture);
     private final Pipeline pipeline = pipeline(poster);
 

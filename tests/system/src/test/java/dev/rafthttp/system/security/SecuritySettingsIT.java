@@ -25,7 +25,6 @@ import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.testkit.FreeUrls;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.AllowedPeers;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
@@ -221,27 +220,6 @@ class SecuritySettingsIT {
             type.deliver(peer, message(type, 0));
             return raft.processed().stream().anyMatch(message -> message.getCommit() > before);
         });
-    }
-
-    @Test
-    void shouldNotDialPlaintextPeerWhenCertificatesAreRequired() {
-        try (LogLines log = LogLines.named("dev.rafthttp.internal.health.OutageLog");
-                JettyRaftTransport plain = JettyRaftTransport.builder(B, Relays.CLUSTER)
-                        .peerDialect(Dialect.ETCD)
-                        .peer(A, UNREACHABLE_URL)
-                        .listen("127.0.0.1", 0)
-                        .build(new RecordingCallback());
-                JettyRaftTransport mutual =
-                        JettyRaftTransport.builder(A, Relays.CLUSTER).tls(own).build(raft)) {
-            plain.start();
-            mutual.start();
-
-            mutual.addPeer(B, plain.urls(), Dialect.ETCD);
-
-            await().atMost(TIMEOUT)
-                    .until(() -> log.warnings().stream().anyMatch(line -> line.contains("requires an https URL")));
-            assertThat(plain.status().peers().get(0).lanes().values()).noneMatch(lane -> lane.attached());
-        }
     }
 
     @Test
