@@ -9,6 +9,7 @@ import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.http.RejectedRequestException;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.admin.state.StateFileException;
+import dev.rafthttp.internal.http.PlainPortWarning;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.RelayMember;
@@ -53,6 +54,7 @@ final class Membership {
     private final Optional<ClusterFile> learned;
     private final boolean isNewlyLearned;
     private final MemberProxies proxies;
+    private final PlainPortWarning plainPorts = new PlainPortWarning();
 
     /**
      * Former members whose removal was confirmed since the relay started. Other former members are not rejected,
@@ -160,6 +162,7 @@ final class Membership {
         // Removals must be in effect before any frontend accepts requests.
         state.changes.removed().forEach(id -> proxies.remove(Removal.byApi(id)));
         proxies.start(state.members.values());
+        all().forEach(member -> plainPorts.check(topology.listens(member)));
     }
 
     private void checkScheme(RelayMember member) {
@@ -319,6 +322,7 @@ final class Membership {
         names.put(member.id(), member.name());
         try {
             proxies.put(member);
+            plainPorts.check(topology.listens(member));
         } catch (Throwable e) {
             find(member.id()).ifPresent(unchanged -> names.put(unchanged.id(), unchanged.name()));
             forgetIfUnused(member.id());

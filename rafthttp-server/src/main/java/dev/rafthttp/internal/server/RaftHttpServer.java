@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.http.MemberAddresses;
+import dev.rafthttp.internal.http.PlainPortWarning;
 import dev.rafthttp.internal.http.UnauthenticatedExecutor;
 import dev.rafthttp.internal.jetty.Selectors;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
@@ -140,6 +141,7 @@ public final class RaftHttpServer implements AutoCloseable {
         }
         urls = bound;
         LOG.info("member {} listening on {}{}", config.memberId(), urls, connectors.clientAuthDescription());
+        new PlainPortWarning().check(urls);
     }
 
     private static HttpConfiguration http() {
