@@ -18,6 +18,9 @@ spec:
               value: /etc/rafthttp/ca/ca.crt
             - name: RAFTHTTP_PEER_CLIENT_CERT_AUTH
               value: "true"
+            # The API needs no token, because only this pod's containers can reach its loopback interface.
+            - name: RAFTHTTP_NODE_ALLOW_UNAUTHENTICATED_CLIENTS
+              value: "true"
           volumeMounts:
             # Mount the whole directories, because subPath mounts do not receive updates.
             - name: peer-tls

@@ -35,7 +35,7 @@ final class Prometheus implements AutoCloseable {
     /**
      * Starts Prometheus with the pending period of every alert shortened to one second.
      *
-     * @param targets the HTTP API URLs of the sidecars and relays to scrape
+     * @param targets the API or metrics URLs of the sidecars and relays to scrape
      */
     Prometheus(List<URI> targets, Path directory) throws IOException {
         TestDirectories.create(directory);

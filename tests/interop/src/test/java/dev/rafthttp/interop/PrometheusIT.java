@@ -32,8 +32,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Scrapes a relay and two sidecars with a real Prometheus server. Checks the alert rules in docs/prometheus and runs
- * every query of the dashboard in docs/grafana.
+ * Scrapes a relay's API, and the metrics ports of two sidecars on Unix sockets, with a real Prometheus server. Checks
+ * the alert rules in docs/prometheus and runs every query of the dashboard in docs/grafana.
  */
 @Tag("etcd")
 class PrometheusIT {
@@ -42,8 +42,8 @@ class PrometheusIT {
 
     private final URI peerA = FreeUrls.next();
     private final URI peerB = FreeUrls.next();
-    private final URI nodeA = FreeUrls.next();
-    private final URI nodeB = FreeUrls.next();
+    private final URI metricsA = FreeUrls.next();
+    private final URI metricsB = FreeUrls.next();
 
     private final List<SidecarClient> nodes = new ArrayList<>();
     private EtcdRelease release;
@@ -63,19 +63,24 @@ class PrometheusIT {
         Closeables.closeAll(nodes);
     }
 
-    private ChildProcess sidecar(String id, URI node) {
+    private URI socketOf(String id) {
+        return URI.create("unix:" + directory.resolve(id + ".sock"));
+    }
+
+    private ChildProcess sidecar(String id, URI metrics) {
         return SidecarLauncher.member(id, "1")
                 .peer("a", peerA)
                 .peer("b", peerB)
-                .listenNode(node)
+                .listenNode(socketOf(id))
+                .options("--listen-metrics-urls=" + metrics)
                 .snapshotDir(TestDirectories.create(directory.resolve("sidecar-" + id)))
                 .fromClassPath()
                 .start(directory.resolve("sidecar-" + id + ".log"));
     }
 
-    private void attachNode(ChildProcess sidecar, String id, URI api) throws InterruptedException {
-        sidecar.awaitHealthy(api);
-        SidecarClient node = SidecarClient.builder(api, MemberId.parse(id), new ClusterId(1))
+    private void attachNode(ChildProcess sidecar, String id, URI metrics) throws InterruptedException {
+        sidecar.awaitHealthy(metrics);
+        SidecarClient node = SidecarClient.builder(socketOf(id), MemberId.parse(id), new ClusterId(1))
                 .build(envelope -> RaftCallback.ACCEPTED);
         nodes.add(node);
         node.start();
@@ -128,15 +133,15 @@ class PrometheusIT {
     @Test
     void shouldFireAlertWhenPeerStops() throws Exception {
         try (EtcdCluster cluster = EtcdCluster.start(release, Topology.Form.ONE_RELAY, directory.resolve("etcd"));
-                ChildProcess a = sidecar("a", nodeA);
-                ChildProcess b = sidecar("b", nodeB)) {
-            attachNode(a, "a", nodeA);
-            attachNode(b, "b", nodeB);
+                ChildProcess a = sidecar("a", metricsA);
+                ChildProcess b = sidecar("b", metricsB)) {
+            attachNode(a, "a", metricsA);
+            attachNode(b, "b", metricsB);
             URI relay = cluster.topology().relays().get(0).node();
             EtcdMember stopping = cluster.followers().get(0);
             String stoppingId = cluster.idOf(stopping);
             try (Prometheus prometheus =
-                    new Prometheus(List.of(relay, nodeA, nodeB), directory.resolve("prometheus"))) {
+                    new Prometheus(List.of(relay, metricsA, metricsB), directory.resolve("prometheus"))) {
                 // Expect eight active peers: two for each of the relay's three member proxies, and one for each of the
                 // two sidecars.
                 await().atMost(TIMEOUT)
@@ -146,19 +151,19 @@ class PrometheusIT {
                                 == 8);
                 assertThat(a.isAlive()).isTrue();
                 assertValidMetrics(relay);
-                assertValidMetrics(nodeA);
+                assertValidMetrics(metricsA);
                 for (String expression : expressions(
                         JsonParser.parseString(Files.readString(DASHBOARD)).getAsJsonObject())) {
                     prometheus.query(expression.replace("$instance", ".*").replace("$__rate_interval", "1m"));
                 }
                 await().atMost(TIMEOUT)
-                        .until(() -> !isFiring(prometheus, relay, stoppingId) && !isFiring(prometheus, nodeA, "b"));
+                        .until(() -> !isFiring(prometheus, relay, stoppingId) && !isFiring(prometheus, metricsA, "b"));
 
                 stopping.process().kill();
                 b.kill();
 
                 await().atMost(TIMEOUT)
-                        .until(() -> isFiring(prometheus, relay, stoppingId) && isFiring(prometheus, nodeA, "b"));
+                        .until(() -> isFiring(prometheus, relay, stoppingId) && isFiring(prometheus, metricsA, "b"));
             }
         }
     }

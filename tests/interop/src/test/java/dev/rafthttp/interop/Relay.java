@@ -52,6 +52,7 @@ final class Relay implements AutoCloseable {
         // Enable debug logging, because the tests count stream and dial timeouts, which the relay logs only at that
         // level.
         all.add("--log-level=debug");
+        all.add("--node-allow-unauthenticated-clients");
         all.addAll(options);
         command = Jvm.rafthttp(CHACHA, all).words();
         process = launch();

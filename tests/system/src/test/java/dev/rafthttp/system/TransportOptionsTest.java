@@ -69,7 +69,7 @@ class TransportOptionsTest {
     private String expand(String text) {
         return text.replace("$LAB_TLS", LAB_TLS)
                 .replace("$LAB", LAB)
-                .replace("$MUTUAL", "$CERT $CA --peer-client-cert-auth")
+                .replace("$MUTUAL", "$CERT $CA --peer-client-cert-auth --node-allow-unauthenticated-clients")
                 .replace("$CERT", "--peer-cert-file=" + certFile(files) + " --peer-key-file=" + keyFile(files))
                 .replace(
                         "$CA", "--peer-trusted-ca-file=" + files.trustedCaFile().orElseThrow());
@@ -127,7 +127,9 @@ class TransportOptionsTest {
 
     @Test
     void shouldRequireClientCertificatesWhenTlsListenerHasTrustedCa() {
-        assertThat(transport("$LAB_TLS $CERT $CA").requiresCertificates()).isTrue();
+        assertThat(transport("$LAB_TLS $CERT $CA --node-allow-unauthenticated-clients")
+                        .requiresCertificates())
+                .isTrue();
         assertThat(transport("$LAB_TLS $CERT").requiresCertificates()).isFalse();
         assertThat(transport("$LAB_TLS $CERT $CA --peer-allow-unauthenticated-clients")
                         .tls())
@@ -140,7 +142,7 @@ class TransportOptionsTest {
         Path ca = files.trustedCaFile().orElseThrow();
 
         assertThat(transport(behindProxy).tls()).contains(PeerTls.trustOnly(ca));
-        assertThat(transport(behindProxy + "$CERT --peer-client-cert-auth=false"))
+        assertThat(transport(behindProxy + "$CERT --peer-allow-unauthenticated-clients"))
                 .returns(
                         Optional.of(PeerTls.builder()
                                 .certificate(certFile(files), keyFile(files))

@@ -9,6 +9,8 @@ import dev.rafthttp.internal.tls.TlsFileException;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -17,10 +19,11 @@ import picocli.CommandLine.Option;
 /** HTTP API options shared by the sidecar and the relay. */
 @Section("HTTP API")
 public class ApiOptions {
-    public static final String LISTEN_NODE = "--listen-node";
-
+    private static final String LISTEN_NODE = "--listen-node";
+    private static final String LISTEN_METRICS_URLS = "--listen-metrics-urls";
     private static final String SOCKET_MODE = "--node-socket-mode";
     private static final String TOKEN_FILE = "--node-token-file";
+    private static final String ALLOW_UNAUTHENTICATED = "--node-allow-unauthenticated-clients";
     private static final String CERT_FILE = "--node-cert-file";
     private static final String KEY_FILE = "--node-key-file";
 
@@ -30,7 +33,7 @@ public class ApiOptions {
             defaultValue = "http://127.0.0.1:2381",
             converter = Converters.ApiAddress.class,
             description = "URL to listen on for the API and the dashboard: http(s)://HOST:PORT or unix:/PATH. A"
-                    + " non-loopback address requires --node-token-file.")
+                    + " TCP address requires --node-token-file if it is not loopback, or if the peers use mutual TLS.")
     private @Nullable URI listen;
 
     @Option(
@@ -46,16 +49,39 @@ public class ApiOptions {
             description = "Path to a file containing the bearer token that API clients must present.")
     private @Nullable TokenFile token;
 
+    @Option(
+            names = ALLOW_UNAUTHENTICATED,
+            arity = "0..1",
+            fallbackValue = "true",
+            description = "Serve the API on loopback without a token although the peers use mutual TLS. Every user of"
+                    + " the host can then read entries and act as a member.")
+    private boolean allowUnauthenticated;
+
     @Option(names = CERT_FILE, paramLabel = "FILE", description = "Path to the API server's TLS certificate (PEM).")
     private @Nullable Path certFile;
 
     @Option(names = KEY_FILE, paramLabel = "FILE", description = "Path to the API server's unencrypted TLS key (PEM).")
     private @Nullable Path keyFile;
 
-    /** Validates the options and returns the resulting settings. */
-    public final ApiSettings settings() {
+    @Option(
+            names = LISTEN_METRICS_URLS,
+            paramLabel = "URL,...",
+            split = ",",
+            description = "Additional http URLs that serve only /metrics, /healthz and /readyz, without a token."
+                    + " Default: none.")
+    private List<URI> metricsUrls = new ArrayList<>();
+
+    /**
+     * Validates the options and returns the resulting settings.
+     *
+     * @param listeners collects the listen URLs
+     */
+    public final ApiSettings settings(ListenAddresses listeners) {
         URI url = Objects.requireNonNull(listen);
-        if (url.getScheme().equals(SidecarAddress.UNIX)) {
+        OptionException.requires(
+                ALLOW_UNAUTHENTICATED, allowUnauthenticated, "a loopback " + LISTEN_NODE, isLoopback(url));
+        OptionException.excludes(ALLOW_UNAUTHENTICATED, allowUnauthenticated, TOKEN_FILE, token != null);
+        if (isUnix(url)) {
             if (!ApiServer.canHoldSocket(Path.of(url.getPath()).resolveSibling(""))) {
                 throw OptionException.because(
                         LISTEN_NODE,
@@ -63,19 +89,46 @@ public class ApiOptions {
                         "the socket directory must exist and its path must not exceed "
                                 + ApiServer.MAX_UNIX_DIRECTORY_BYTES + " bytes");
             }
-        } else if (token == null && !HttpUrl.isLoopback(url)) {
+        } else if (token == null && !isLoopback(url)) {
             throw OptionException.because(LISTEN_NODE, url, "a non-loopback address requires " + TOKEN_FILE);
         }
+        PeerTlsOptions.checkScheme(LISTEN_METRICS_URLS, metricsUrls, "http", "scheme must be http");
+        listeners.add(LISTEN_NODE, url);
+        metricsUrls.forEach(metrics -> listeners.add(LISTEN_METRICS_URLS, metrics));
         return new ApiSettings(
-                url, Optional.ofNullable(token), tls(url.getScheme().equals("https")), socketMode(url));
+                url,
+                Optional.ofNullable(token),
+                tls(url.getScheme().equals("https")),
+                socketMode(url),
+                List.copyOf(metricsUrls));
+    }
+
+    /** Rejects an API that would give every local user what mutual TLS withholds from the network. */
+    public final void checkAuthentication(Optional<PeerTls> peerTls) {
+        URI url = Objects.requireNonNull(listen);
+        if (peerTls.filter(PeerTls::clientCertAuth).isPresent()
+                && !isUnix(url)
+                && token == null
+                && !allowUnauthenticated) {
+            throw OptionException.because(
+                    LISTEN_NODE,
+                    url,
+                    "the peers use mutual TLS, but every user of this host could use the API to read entries and act"
+                            + " as a member; set " + TOKEN_FILE + ", listen on a Unix socket (unix:/PATH), or set "
+                            + ALLOW_UNAUTHENTICATED + " if loopback is private, as in a Kubernetes pod");
+        }
+    }
+
+    private static boolean isUnix(URI url) {
+        return url.getScheme().equals(SidecarAddress.UNIX);
+    }
+
+    private static boolean isLoopback(URI url) {
+        return !isUnix(url) && HttpUrl.isLoopback(url);
     }
 
     private int socketMode(URI url) {
-        OptionException.requires(
-                SOCKET_MODE,
-                socketMode != null,
-                "a unix " + LISTEN_NODE,
-                url.getScheme().equals(SidecarAddress.UNIX));
+        OptionException.requires(SOCKET_MODE, socketMode != null, "a unix " + LISTEN_NODE, isUnix(url));
         if (socketMode == null) {
             return ApiSettings.OWNER_ONLY;
         }

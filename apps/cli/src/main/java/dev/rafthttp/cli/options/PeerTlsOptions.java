@@ -77,7 +77,8 @@ public final class PeerTlsOptions {
             fallbackValue = "true",
             description =
                     "Accept clients without a certificate despite --peer-trusted-ca-file, which then verifies only"
-                            + " the peers that are dialed. Anyone who reaches the port can act as a member.")
+                            + " the peers that are dialed. An http listener with a certificate and a trusted CA requires this."
+                            + " Anyone who reaches the port can act as a member.")
     private boolean allowUnauthenticated;
 
     @Option(
@@ -132,13 +133,14 @@ public final class PeerTlsOptions {
     public Optional<PeerTls> settings(
             Map<String, List<URI>> listeners, List<URI> dialed, Function<MemberId, String> names) {
         checkDependencies();
+        checkPlainListeners(listeners);
         boolean listensWithTls = checkListeners(listeners, dialed);
         checkClientAuthentication(listensWithTls);
         if (certFile == null && trustedCaFile == null && crlFile == null && minVersion == TlsVersion.TLS_1_2) {
             return Optional.empty();
         }
         PeerTls.Builder builder = files().minVersion(minVersion);
-        if (trustedCaFile != null && certFile != null && (allowUnauthenticated || !listensWithTls)) {
+        if (trustedCaFile != null && certFile != null && allowUnauthenticated) {
             builder.allowUnauthenticatedClients();
         }
         restrict(builder, names);
@@ -161,6 +163,21 @@ public final class PeerTlsOptions {
         requires(CLIENT_CERT_AUTH, hasClientCertAuthOption(), TRUSTED_CA_FILE, trustedCaFile != null);
         excludes(ALLOW_UNAUTHENTICATED, allowUnauthenticated, CLIENT_CERT_AUTH, hasClientCertAuthOption());
         excludes(ALLOWED_HOSTNAME, allowedHostnames != null, ALLOWED_CN, allowedCns != null);
+    }
+
+    /** A certificate and a trusted CA ask for mutual TLS, which a listen URL with the wrong scheme must not turn off. */
+    private void checkPlainListeners(Map<String, List<URI>> listeners) {
+        if (certFile == null
+                || trustedCaFile == null
+                || allowUnauthenticated
+                || hasClientCertAuthOption()
+                || !listeners.values().stream().allMatch(PeerTlsOptions::arePlain)) {
+            return;
+        }
+        String reason = "a listener without TLS cannot verify client certificates against " + TRUSTED_CA_FILE
+                + "; use https, or set " + ALLOW_UNAUTHENTICATED
+                + " if TLS is only for dialing https peers, as behind a TLS-terminating proxy";
+        listeners.forEach((option, urls) -> checkScheme(option, urls, "https", reason));
     }
 
     /**

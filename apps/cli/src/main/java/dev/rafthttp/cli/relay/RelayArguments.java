@@ -191,10 +191,11 @@ final class RelayArguments {
             checkLookup();
         }
         Optional<Identity> derived = cluster.initialCluster.isEmpty() ? Optional.empty() : Optional.of(identity());
-        ApiSettings apiSettings = api.settings();
-        checkAddresses(listeners, apiSettings.listen());
+        ApiSettings apiSettings = api.settings(listeners);
+        checkAddresses(listeners);
         boolean listensPlain = listenUrls().values().stream().allMatch(PeerTlsOptions::arePlain);
         Optional<PeerTls> tls = tls(listensPlain);
+        api.checkAuthentication(tls);
         Optional<URI> proxy = transport.forwardProxy();
         TransportSettings settings = transport.settings();
         PeerPaths paths = paths();
@@ -331,8 +332,7 @@ final class RelayArguments {
                         "target port for " + advertised + " is outside the range 1 to " + DiscoveryOptions.MAX_PORT));
     }
 
-    private void checkAddresses(ListenAddresses listeners, URI apiUrl) {
-        listeners.add(ApiOptions.LISTEN_NODE, apiUrl);
+    private void checkAddresses(ListenAddresses listeners) {
         if (routes.listenUplink != null) {
             listeners.add(LISTEN_UPLINK, routes.listenUplink);
         }

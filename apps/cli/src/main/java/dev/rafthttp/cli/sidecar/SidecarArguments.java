@@ -140,8 +140,7 @@ public final class SidecarArguments {
     public SidecarOptions options(ListenAddresses listeners) {
         SidecarOptions.Cluster cluster = hasIds() ? clusterByIds() : clusterByNames();
         TransportOptions.set(SERVER_VERSION, member.version, TransportOptions.scratchBuilder()::serverVersion);
-        ApiSettings api = node.settings();
-        listeners.add(ApiOptions.LISTEN_NODE, api.listen());
+        ApiSettings api = node.settings(listeners);
         cluster.self().listen().forEach(url -> listeners.add(listenOption(), url));
         RemotePolicy remotes = member.acceptsRemotes ? RemotePolicy.ALLOW_ALL : RemotePolicy.DENY_ALL;
         MemberId self = cluster.self().id();
@@ -257,6 +256,7 @@ public final class SidecarArguments {
                 "--peer-dialect etcd",
                 cluster.dialect() == Dialect.ETCD);
         Optional<PeerTls> tls = tls(cluster);
+        node.checkAuthentication(tls);
         parsedTls = tls;
         Optional<URI> proxy = transport.forwardProxy();
         boolean listensPlain = PeerTlsOptions.arePlain(cluster.self().listen());

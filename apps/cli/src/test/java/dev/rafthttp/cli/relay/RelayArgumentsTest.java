@@ -141,7 +141,8 @@ class RelayArgumentsTest {
 
     @Test
     void shouldUseTlsEverywhereWhenEveryUrlIsHttps() {
-        RelayOptions options = parse(expand("$LAB $BESIDE").replace("http:", "https:") + " $MUTUAL");
+        RelayOptions options = parse(
+                expand("$LAB $BESIDE").replace("http:", "https:") + " $MUTUAL --node-allow-unauthenticated-clients");
 
         assertThat(options.topology().scheme()).isEqualTo("https");
         assertThat(options.members()).extracting(RelayMember::nextHop).allMatch(options.topology()::allowsNextHop);
@@ -186,6 +187,10 @@ class RelayArgumentsTest {
             | --target-port-offset "http://127.0.0.1:11382": points back to this process
         $ALONE --listen-node=http://127.0.0.1:11380 | address is already used by --listen-node
         $ALONE --targets=a=https://a:1       | --targets "https://a:1": https requires --peer-trusted-ca-file
+        $LOCAL --uplinks=a=https://a:1 $CERT $CA | use https, or set --peer-allow-unauthenticated-clients
+        --targets=a=https://a:1 $CERT $CA    | the peers use mutual TLS, but every user of this host could use the API
+        $ALONE --listen-metrics-urls=http://127.0.0.1:11380 | address is already used by --listen-metrics-urls
+        $ALONE --listen-metrics-urls=http://127.0.0.1:21380 | points back to this process
         $LAB $BESIDE $MUTUAL                 | --initial-cluster "http://127.0.0.1:11380": scheme must be https when
         --initial-cluster=a=https://127.0.0.1:1 --targets=a=https://a:2 | https requires --peer-cert-file
         --initial-cluster=a=https://127.0.0.1:1 --targets=a=http://a:2 $CERT \

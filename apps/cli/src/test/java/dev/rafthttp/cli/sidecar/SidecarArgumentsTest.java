@@ -56,7 +56,8 @@ class SidecarArgumentsTest {
     }
 
     @BeforeEach
-    void issueCertificates() {
+    void createCredentials() throws IOException {
+        Files.writeString(directory.resolve("token"), "secret");
         files = new TestCa("ca").mutual(directory, "a", "127.0.0.1");
     }
 
@@ -64,6 +65,8 @@ class SidecarArgumentsTest {
     private String expand(String text) {
         return text.replace("$LAB_TLS", LAB_TLS)
                 .replace("$LAB", LAB)
+                .replace("$TOKEN", "--node-token-file=$DIR/token")
+                .replace("$OPEN_API", "--node-allow-unauthenticated-clients")
                 .replace("$MUTUAL", "$CERT $CA --peer-client-cert-auth")
                 .replace("$CERT", "--peer-cert-file=" + certFile(files) + " --peer-key-file=" + keyFile(files))
                 .replace(
@@ -159,6 +162,51 @@ class SidecarArgumentsTest {
         assertThat(error("$LAB --listen-node=unix:/" + "\u00e9".repeat(60))).endsWith("of at most 102 bytes");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"$LAB", "$LAB_TLS --listen-peer-urls=http://127.0.0.1:1"})
+    void shouldNameBothRemediesWhenPlainListenerHasCertificateAndCa(String cluster) {
+        assertThat(error(cluster + " $CERT $CA"))
+                .contains("\"http://127.0.0.1:1", "use https", "set --peer-allow-unauthenticated-clients");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"$CERT $CA", "$MUTUAL", "$MUTUAL $OPEN_API=false"})
+    void shouldNameAllRemediesWhenPeersAreAuthenticatedButApiIsNot(String tls) {
+        assertThat(error("$LAB_TLS " + tls))
+                .startsWith("--listen-node \"http://127.0.0.1:2381\": the peers use mutual TLS")
+                .contains("--node-token-file", "Unix socket", "--node-allow-unauthenticated-clients");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "$LAB_TLS $MUTUAL $OPEN_API",
+                "$LAB_TLS $CERT",
+                "$LAB_TLS $CERT $CA --peer-allow-unauthenticated-clients",
+                "$LAB_TLS $CERT $CA --peer-allow-unauthenticated-clients --listen-peer-urls=http://127.0.0.1:1",
+                "$LAB $OPEN_API"
+            })
+    void shouldNotRequireTokenWhenWaivedOrPeersAreUnauthenticated(String options) {
+        assertThat(parse(options).api().token()).isEmpty();
+    }
+
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "A unix:/PATH address needs a POSIX path")
+    void shouldAcceptMutualTlsWhenApiHasTokenOrSocket() {
+        assertThat(parse("$LAB_TLS $MUTUAL $TOKEN").api().token()).isPresent();
+        assertThat(parse("$LAB_TLS $MUTUAL --listen-node=unix:$DIR/n").api().listen())
+                .hasScheme("unix");
+    }
+
+    @Test
+    void shouldServeMetricsPortOnlyWhenConfigured() {
+        assertThat(parse("$LAB").api().metricsUrls()).isEmpty();
+        assertThat(parse("$LAB --listen-metrics-urls=http://0.0.0.0:1,http://[::1]:2")
+                        .api()
+                        .metricsUrls())
+                .containsExactly(URI.create("http://0.0.0.0:1"), URI.create("http://[::1]:2"));
+    }
+
     @Test
     void shouldConfigureTlsForApi() {
         SidecarOptions options = parse("$LAB --listen-node=https://127.0.0.1:2381 --node-cert-file=" + certFile(files)
@@ -204,6 +252,13 @@ class SidecarArgumentsTest {
         $LAB --node-cert-file=a --node-key-file=b | --node-cert-file requires an https --listen-node
         $LAB --node-cert-file=a --node-key-file=b --listen-node=https://127.0.0.1:1 \
             | --node-cert-file: certificate file a does not exist
+        $LAB --listen-node=http://192.0.2.1:2381 $OPEN_API | $OPEN_API requires a loopback --listen-node
+        $LAB --listen-node=unix:$DIR/n $OPEN_API | $OPEN_API requires a loopback --listen-node
+        $LAB $TOKEN $OPEN_API                   | $OPEN_API cannot be combined with --node-token-file
+        $LAB --listen-metrics-urls=https://127.0.0.1:1 | --listen-metrics-urls "https://127.0.0.1:1": scheme must be http
+        $LAB --listen-metrics-urls=127.0.0.1:1  | --listen-metrics-urls "127.0.0.1:1": expected http
+        $LAB --listen-metrics-urls=http://127.0.0.1:2381 | address is already used by --listen-node
+        $LAB --listen-metrics-urls=http://127.0.0.1:11380 | address is already used by --listen-metrics-urls
         $LAB --node-token-file=$DIR/absent      | --node-token-file "$DIR/absent": no such file
         $LAB --peer-unreachable-timeout=soon    | --peer-unreachable-timeout "soon": expected a duration such as
         $LAB --peer-unreachable-timeout=1ms \
@@ -234,7 +289,7 @@ class SidecarArgumentsTest {
         $LAB_TLS $MUTUAL --peer-allow-unauthenticated-clients | cannot be combined with --peer-client-cert-auth
         $LAB_TLS $CERT $CA --peer-allow-unauthenticated-clients --peer-crl-file=a \
             | --peer-crl-file cannot be combined with --peer-allow-unauthenticated-clients
-        $LAB_TLS $CERT $CA --listen-peer-urls=http://127.0.0.1:1 --peer-cert-allowed-cn=a \
+        $LAB_TLS $CA --listen-peer-urls=http://127.0.0.1:1 --peer-cert-allowed-cn=a \
             | --peer-cert-allowed-cn requires an https listener
         $LAB_TLS $CERT --peer-client-cert-file=a | --peer-client-cert-file requires --peer-client-key-file
         $LAB_TLS $CERT --peer-client-key-file=a | --peer-client-key-file requires --peer-client-cert-file

@@ -10,14 +10,15 @@ import dev.rafthttp.admin.extension.MemberDirectory;
 import dev.rafthttp.admin.http.ApiServer;
 import dev.rafthttp.admin.http.Health;
 import dev.rafthttp.admin.http.Json;
+import dev.rafthttp.admin.http.MetricsServer;
 import dev.rafthttp.admin.http.ReaderLimit;
-import dev.rafthttp.admin.http.RejectionLog;
 import dev.rafthttp.admin.http.SnapshotRateApi;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.prometheus.metrics.model.registry.Collector;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,6 +41,7 @@ public final class AdminApi implements AutoCloseable {
     private final MetricsApi metrics;
     private final Health health;
     private final ApiServer server;
+    private final Optional<MetricsServer> metricsServer;
 
     /** The sidecar or relay that the API exposes. Implementations must be thread-safe. */
     public interface Subject extends MemberDirectory {
@@ -89,11 +91,28 @@ public final class AdminApi implements AutoCloseable {
         extension = instruments.extension().endpoints();
         List<Collector> collectors = new ArrayList<>(subject.metrics());
         collectors.addAll(extension.metrics());
-        metrics = new MetricsApi(instruments.metrics(), instruments.raft(), collectors);
+        metrics = new MetricsApi(
+                instruments.metrics(), instruments.raft(), collectors, () -> server().rejectedRequests());
         health = new Health(subject::threads);
         Handler all =
                 new ReaderLimit(ApiSettings.MAX_READERS, new Router(version, endpoints), Tap.PATH, EventsApi.PATH);
         server = new ApiServer(settings, all, ApiSettings.MAX_CONNECTIONS, threads);
+        metricsServer = settings.metricsUrls().isEmpty()
+                ? Optional.empty()
+                : Optional.of(new MetricsServer(settings.metricsUrls(), this::handleMonitoring));
+    }
+
+    /** Handles the paths that the metrics port serves too. Returns false for any other path. */
+    private boolean handleMonitoring(Request request, Response response, Callback callback) throws IOException {
+        switch (Request.getPathInContext(request)) {
+            case MetricsApi.PATH -> metrics.handle(request, response, callback);
+            case Health.PATH -> health.handle(request, response, callback);
+            case "/readyz" -> health.handleReady(request, response, callback, subject.notReady());
+            default -> {
+                return false;
+            }
+        }
+        return true;
     }
 
     private List<TlsStatus> tls() {
@@ -102,12 +121,13 @@ public final class AdminApi implements AutoCloseable {
     }
 
     /**
-     * Binds the listen address. Requests are not served until {@link #start} is called.
+     * Binds the listen addresses. Requests are not served until {@link #start} is called.
      *
-     * @throws dev.rafthttp.admin.http.CannotListenException if the address cannot be bound
+     * @throws dev.rafthttp.admin.http.CannotListenException if an address cannot be bound
      */
     public void bind() {
         server.bind();
+        metricsServer.ifPresent(MetricsServer::bind);
     }
 
     public ApiServer server() {
@@ -120,6 +140,7 @@ public final class AdminApi implements AutoCloseable {
         server.start();
         // The server loads its certificate when it starts.
         instruments.metrics().addCertificates(() -> server.tlsStatus().expiry());
+        metricsServer.ifPresent(MetricsServer::start);
     }
 
     /** Marks the service as not ready and emits the {@code draining} event. */
@@ -143,6 +164,7 @@ public final class AdminApi implements AutoCloseable {
     public void close() {
         detach();
         instruments.tap().close();
+        metricsServer.ifPresent(MetricsServer::close);
         server.close();
     }
 
@@ -160,20 +182,18 @@ public final class AdminApi implements AutoCloseable {
         public boolean handle(Request request, Response response, Callback callback) throws Exception {
             switch (Request.getPathInContext(request)) {
                 case "/v1/status" ->
-                    Json.get(request, response, callback, subject.status(RejectionLog.counts(request), tls()));
+                    Json.get(request, response, callback, subject.status(server.rejectedRequests(), tls()));
                 case EventsApi.PATH -> events.handle(request, response, callback);
                 case Tap.PATH -> instruments.tap().handle(request, response, callback);
-                case MetricsApi.PATH -> metrics.handle(request, response, callback);
                 case "/version" -> Json.get(request, response, callback, versions);
-                case Health.PATH -> health.handle(request, response, callback);
-                case "/readyz" -> health.handleReady(request, response, callback, subject.notReady());
                 case SnapshotRateApi.PATH -> {
                     Optional<JettyRaftTransport> sender = subject.snapshotSender();
                     sender.ifPresent(transport -> SnapshotRateApi.handle(transport, request, response, callback));
                     return sender.isPresent();
                 }
                 default -> {
-                    return extension.handle(request, response, callback, subject)
+                    return handleMonitoring(request, response, callback)
+                            || extension.handle(request, response, callback, subject)
                             || super.handle(request, response, callback);
                 }
             }

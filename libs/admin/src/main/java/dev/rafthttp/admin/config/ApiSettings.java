@@ -4,6 +4,7 @@ import dev.rafthttp.AccessLimits;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -13,8 +14,10 @@ import java.util.Optional;
  * @param token the required bearer token, or empty to disable authentication
  * @param tls the TLS settings, present if the URL is https
  * @param socketMode the permissions of a Unix socket, from 0 to 0777
+ * @param metricsUrls http URLs that serve only the metrics and the health checks, to anyone
  */
-public record ApiSettings(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls, int socketMode) {
+public record ApiSettings(
+        URI listen, Optional<TokenFile> token, Optional<PeerTls> tls, int socketMode, List<URI> metricsUrls) {
     /** The default mode of a Unix socket, 0600. */
     public static final int OWNER_ONLY = 0b110_000_000;
 
@@ -31,9 +34,9 @@ public record ApiSettings(URI listen, Optional<TokenFile> token, Optional<PeerTl
     /** Maximum number of peers or members that can be added through the API. */
     public static final int MAX_PEERS = 256;
 
-    /** Creates settings with the default mode for a Unix socket. */
+    /** Creates settings with the default mode for a Unix socket, and without a metrics port. */
     public ApiSettings(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls) {
-        this(listen, token, tls, OWNER_ONLY);
+        this(listen, token, tls, OWNER_ONLY, List.of());
     }
 
     /** Returns settings without authentication or TLS. */

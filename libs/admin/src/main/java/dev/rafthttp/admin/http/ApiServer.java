@@ -25,6 +25,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -77,6 +78,7 @@ public final class ApiServer implements AutoCloseable {
     private final HttpConfiguration http = new HttpConfiguration();
     private final Server jetty;
     private final GracefulHandler requests;
+    private final RejectionLog rejections;
     private final ApiConnector connector;
     private final Optional<UnixSocketFile> socketFile;
     private final Optional<PeerTls> tls;
@@ -156,7 +158,7 @@ public final class ApiServer implements AutoCloseable {
                 System::nanoTime);
         Executor requestThreads = new LimitedExecutor(threads, REQUEST_THREADS);
         requests = new GracefulHandler(guards.apply(new ApiAdmission(connections, requestThreads, api)));
-        RejectionLog.addTo(jetty);
+        rejections = RejectionLog.addTo(jetty);
         jetty.setHandler(limiter.before(requests));
         http.setSendServerVersion(false);
         http.setInputBufferSize(INPUT_BUFFER_BYTES);
@@ -185,6 +187,11 @@ public final class ApiServer implements AutoCloseable {
     /** Returns the bound TCP port. */
     public int port() {
         return connector.getLocalPort();
+    }
+
+    /** Returns the nonzero counts of rejected requests, by status code. Thread-safe. */
+    public Map<Integer, Long> rejectedRequests() {
+        return rejections.counts();
     }
 
     /** Returns the state of the server's certificate. Thread-safe. */

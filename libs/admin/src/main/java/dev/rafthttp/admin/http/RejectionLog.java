@@ -29,8 +29,10 @@ public final class RejectionLog {
     private RejectionLog() {}
 
     /** Installs a rejection log. Must be called before the server starts. */
-    static void addTo(Server server) {
-        server.setAttribute(RejectionLog.class.getName(), new RejectionLog());
+    static RejectionLog addTo(Server server) {
+        RejectionLog log = new RejectionLog();
+        server.setAttribute(RejectionLog.class.getName(), log);
+        return log;
     }
 
     /** Counts and logs a rejected request. Does nothing if the server has no rejection log. */
@@ -46,12 +48,9 @@ public final class RejectionLog {
      * Returns the number of requests that the server has rejected since startup, by status code. Status codes with no
      * rejections are omitted.
      */
-    public static SortedMap<Integer, Long> counts(Request request) {
+    SortedMap<Integer, Long> counts() {
         SortedMap<Integer, Long> sums = new TreeMap<>();
-        RejectionLog log = of(request);
-        if (log != null) {
-            log.counts.forEach((status, count) -> sums.put(status, count.sum()));
-        }
+        counts.forEach((status, count) -> sums.put(status, count.sum()));
         return sums;
     }
 

@@ -1,7 +1,6 @@
 package dev.rafthttp.admin.metrics;
 
 import dev.rafthttp.admin.http.Json;
-import dev.rafthttp.admin.http.RejectionLog;
 import dev.rafthttp.admin.raft.RaftMetrics;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
@@ -14,6 +13,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Request;
@@ -26,12 +26,6 @@ public final class MetricsApi {
 
     private final PrometheusRegistry registry = new PrometheusRegistry();
     private final PrometheusTextFormatWriter writer = PrometheusTextFormatWriter.create();
-
-    /**
-     * The number of rejected requests by status code. The counts can only be looked up through a request object, so
-     * {@code handle} copies them here for the collector before each scrape.
-     */
-    private volatile Map<Integer, Long> rejected = Map.of();
 
     /** Registers the JVM metrics on first use, because registering them eagerly would slow down startup. */
     private static final class JvmRegistry {
@@ -46,15 +40,20 @@ public final class MetricsApi {
      * @param transports the metrics of all transports
      * @param raft the source of the inferred Raft metrics
      * @param others additional collectors
+     * @param rejected supplies the number of rejected API requests, by status code
      */
-    public MetricsApi(PrometheusMetrics transports, RaftObserver raft, List<? extends Collector> others) {
+    public MetricsApi(
+            PrometheusMetrics transports,
+            RaftObserver raft,
+            List<? extends Collector> others,
+            Supplier<Map<Integer, Long>> rejected) {
         registry.register(transports);
         registry.register(new RaftMetrics(raft));
         others.forEach(registry::register);
         registry.register(Collectors.counter(
                 "rafthttp_rejected_api_requests_total",
                 "Rejected HTTP API requests",
-                counts -> rejected.forEach((status, requests) -> counts.add(requests, String.valueOf(status))),
+                counts -> rejected.get().forEach((status, requests) -> counts.add(requests, String.valueOf(status))),
                 "status"));
     }
 
@@ -62,7 +61,6 @@ public final class MetricsApi {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD")) {
             return;
         }
-        rejected = RejectionLog.counts(request);
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         writer.write(text, registry.scrape());
         writer.write(text, JvmRegistry.REGISTRY.scrape());

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -36,7 +37,7 @@ class ApiServerTest {
     void shouldCreateUnixSocketWithGivenMode(String mode, String expected, @TempDir Path directory) throws IOException {
         Path socket = directory.resolve("s");
         ApiSettings settings = new ApiSettings(
-                URI.create("unix:" + socket), Optional.empty(), Optional.empty(), Integer.parseInt(mode, 8));
+                URI.create("unix:" + socket), Optional.empty(), Optional.empty(), Integer.parseInt(mode, 8), List.of());
 
         try (ApiServer server = new ApiServer(settings, new Handler.Sequence(), 8, new FallbackPool("api"))) {
             server.start();

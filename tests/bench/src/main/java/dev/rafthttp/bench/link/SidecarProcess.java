@@ -56,7 +56,7 @@ public final class SidecarProcess implements AutoCloseable {
                 .peers(peers)
                 .listenNode(api)
                 .options(peers.get(index).getScheme().equals("https") ? Certificates.sidecarOptions() : List.of())
-                .options("--log-level=warn");
+                .options("--node-allow-unauthenticated-clients", "--log-level=warn");
     }
 
     /** Returns an unused peer URL for each member. */

@@ -53,6 +53,7 @@ class ExportedSeriesIT {
         List<String> arguments = new ArrayList<>(List.of(
                 command,
                 "--listen-node=" + api,
+                "--node-allow-unauthenticated-clients",
                 "--node-cert-file=" + certFile(node),
                 "--node-key-file=" + keyFile(node),
                 "--peer-cert-file=" + certFile(peer),

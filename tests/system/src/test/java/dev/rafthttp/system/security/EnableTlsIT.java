@@ -171,12 +171,13 @@ class EnableTlsIT extends SidecarFixture {
                         + Stream.of(step.dial.split(",", -1)).map(member::url).collect(Collectors.joining(",")));
             }
             if (step != Step.PLAIN) {
+                arguments.add("--node-allow-unauthenticated-clients");
                 PeerTls files = ca.mutual(directory, id + "-" + step, "127.0.0.1");
                 arguments.add("--peer-cert-file=" + certFile(files));
                 arguments.add("--peer-key-file=" + keyFile(files));
                 arguments.add("--peer-trusted-ca-file=" + files.trustedCaFile().orElseThrow());
             }
-            if (step == Step.LISTEN_TLS) {
+            if (step == Step.DIAL_BOTH || step == Step.LISTEN_TLS) {
                 arguments.add("--peer-allow-unauthenticated-clients");
             }
             SidecarOptions options = Parser.parse(arguments);

@@ -98,7 +98,8 @@ final class Cluster implements AutoCloseable {
                 "--peer-cert-file=" + certFile(files),
                 "--peer-key-file=" + keyFile(files),
                 "--peer-trusted-ca-file=" + files.trustedCaFile().orElseThrow(),
-                "--peer-client-cert-auth")));
+                "--peer-client-cert-auth",
+                "--node-allow-unauthenticated-clients")));
         return arguments;
     }
 
