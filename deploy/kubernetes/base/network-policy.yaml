@@ -1,4 +1,5 @@
-# Restricts the peer port, which is unauthenticated without TLS, to cluster members. The client port is unrestricted.
+# None of these ports authenticates its clients, except for the peer port with TLS. The sidecar's ports are given by
+# number, because policy engines do not resolve the port names of an init container.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -12,13 +13,25 @@ spec:
   policyTypes:
     - Ingress
   ingress:
+    # The peer port, for the members.
     - from:
         - podSelector:
             matchLabels:
               app.kubernetes.io/name: rafthttp
       ports:
         - protocol: TCP
-          port: peer
-    - ports:
+          port: 2380
+    # The store, for the pods of this namespace.
+    - from:
+        - podSelector: {}
+      ports:
         - protocol: TCP
           port: kv
+    # The metrics port, for the namespaces that have this label.
+    - from:
+        - namespaceSelector:
+            matchLabels:
+              rafthttp-monitoring: "true"
+      ports:
+        - protocol: TCP
+          port: 2382

@@ -14,7 +14,8 @@ spec:
   ports:
     - name: peer
       port: 2380
-      targetPort: peer
+      # A number, because not every Kubernetes release resolves the port names of an init container.
+      targetPort: 2380
 ---
 # Client service. Routes to any ready member, which redirects writes to the leader.
 apiVersion: v1

@@ -11,7 +11,8 @@ spec:
   podManagementPolicy: Parallel
   # A recreated pod has a new address, and cluster DNS may return the old one for 30 s. Wait longer than that before a
   # rolling update restarts the next pod, because two members that have both moved cannot find each other. The wait
-  # also lets the member catch up with the log.
+  # also lets the member catch up with the log. With parallel pod management, this takes effect from Kubernetes 1.34;
+  # for earlier releases, see docs/guides/kubernetes.md.
   minReadySeconds: 35
   selector:
     matchLabels:
@@ -73,6 +74,8 @@ spec:
             # Containers in a pod share the loopback interface. The probes also use this address.
             - name: RAFTHTTP_LISTEN_NODE
               value: http://127.0.0.1:2381
+            - name: RAFTHTTP_LISTEN_METRICS_URLS
+              value: http://0.0.0.0:2382
             - name: RAFTHTTP_SNAPSHOT_DIR
               value: /var/lib/rafthttp/snapshots
             # Use half of the container memory for the heap instead of the default quarter.
@@ -81,6 +84,8 @@ spec:
           ports:
             - name: peer
               containerPort: 2380
+            - name: metrics
+              containerPort: 2382
           # The kubelet cannot reach the pod's loopback interface, so use exec probes.
           startupProbe:
             exec:

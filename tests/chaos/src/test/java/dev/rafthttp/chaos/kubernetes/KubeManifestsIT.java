@@ -7,11 +7,22 @@ import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.ListenAddresses;
 import dev.rafthttp.cli.sidecar.SidecarArguments;
 import dev.rafthttp.cli.sidecar.SidecarCommand;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.tls.PeerTls;
 import io.fabric8.kubernetes.api.model.Container;
+import io.fabric8.kubernetes.api.model.ContainerPort;
 import io.fabric8.kubernetes.api.model.EnvVar;
+import io.fabric8.kubernetes.api.model.IntOrString;
+import io.fabric8.kubernetes.api.model.LabelSelector;
+import io.fabric8.kubernetes.api.model.Service;
+import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicy;
+import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicyIngressRule;
+import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicyPeer;
+import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicyPort;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +37,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -119,17 +131,53 @@ class KubeManifestsIT {
 
     @ParameterizedTest
     @MethodSource("all")
-    void shouldSetValidSidecarOptionValues(KubeManifests manifests) {
+    void shouldSetValidSidecarOptionValues(KubeManifests manifests, @TempDir Path directory) {
+        PeerTls tls = new TestCa("ca").mutual(directory, "member", "127.0.0.1");
         for (String pod : manifests.podNames()) {
-            assertThat(errors(manifests.environment("sidecar", pod)))
-                    .as(pod)
-                    .allMatch(KubeManifestsIT::isMissingTlsFile);
+            Map<String, String> environment = manifests.environment("sidecar", pod);
+            // These files are mounted only in a real pod.
+            environment.replace("RAFTHTTP_PEER_CERT_FILE", TestCa.certFile(tls).toString());
+            environment.replace("RAFTHTTP_PEER_KEY_FILE", TestCa.keyFile(tls).toString());
+            environment.replace(
+                    "RAFTHTTP_PEER_TRUSTED_CA_FILE",
+                    tls.trustedCaFile().orElseThrow().toString());
+
+            assertThat(errors(environment)).as(pod).isEmpty();
         }
     }
 
-    /** Returns whether the error reports a missing TLS file. These files are mounted only in a real pod. */
-    private static boolean isMissingTlsFile(String error) {
-        return error.contains("/etc/rafthttp/") && error.contains("does not exist");
+    @ParameterizedTest
+    @MethodSource("all")
+    void shouldAdmitEachPortOnlyFromItsClients(KubeManifests manifests) {
+        Map<String, String> sidecar = manifests.environment("sidecar", "rafthttp-0");
+        int peerPort = URI.create(sidecar.get("RAFTHTTP_LISTEN_PEER_URLS")).getPort();
+        int metricsPort =
+                URI.create(sidecar.get("RAFTHTTP_LISTEN_METRICS_URLS")).getPort();
+        LabelSelector members = manifests.statefulSet().getSpec().getSelector();
+        LabelSelector monitoring = new LabelSelector(List.of(), Map.of("rafthttp-monitoring", "true"));
+
+        assertThat(manifests.only(NetworkPolicy.class).getSpec().getIngress())
+                .containsExactlyInAnyOrder(
+                        rule(new IntOrString(peerPort), new NetworkPolicyPeer(null, null, members)),
+                        rule(new IntOrString("kv"), new NetworkPolicyPeer(null, null, new LabelSelector())),
+                        rule(new IntOrString(metricsPort), new NetworkPolicyPeer(null, monitoring, null)));
+    }
+
+    private static NetworkPolicyIngressRule rule(IntOrString port, NetworkPolicyPeer from) {
+        return new NetworkPolicyIngressRule(List.of(from), List.of(new NetworkPolicyPort(null, port, "TCP")));
+    }
+
+    @ParameterizedTest
+    @MethodSource("all")
+    void shouldNotReferToPortOfInitContainerByName(KubeManifests manifests) {
+        List<String> names = manifests.container("sidecar").getPorts().stream()
+                .map(ContainerPort::getName)
+                .toList();
+
+        assertThat(manifests.all(Service.class))
+                .flatMap(service -> service.getSpec().getPorts())
+                .map(port -> port.getTargetPort().getStrVal())
+                .doesNotContainAnyElementsOf(names);
     }
 
     @Test
