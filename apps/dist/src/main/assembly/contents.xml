@@ -61,6 +61,11 @@
       <fileMode>0644</fileMode>
     </file>
     <file>
+      <source>${project.basedir}/../../deploy/systemd/sidecar.yaml</source>
+      <outputDirectory>systemd</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
       <source>src/main/files/README.md</source>
       <fileMode>0644</fileMode>
     </file>
