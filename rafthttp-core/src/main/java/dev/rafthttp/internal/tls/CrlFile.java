@@ -44,6 +44,7 @@ final class CrlFile {
     private final String text;
 
     /** @param der one or more CRLs */
+    @SuppressWarnings("ArrayRecordComponent") // Blocks are never compared.
     record Block(byte[] der, int offset) {}
 
     CrlFile(byte[] content) {
