@@ -16,19 +16,25 @@ import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Phaser;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Verifies that a snapshot's memory use is independent of its size. */
+/** Verifies that a snapshot's memory use is independent of its size, and that several fit in a small heap. */
 @Tag("network")
 class LargeSnapshotIT {
     private static final long SNAPSHOT_DATA_BYTES = 1L << 30;
@@ -44,6 +50,76 @@ class LargeSnapshotIT {
 
         assertThat(output)
                 .containsPattern("sent 1073741824 bytes of checksum ([0-9a-f]+), received 1073741824 of \\1\\R");
+    }
+
+    @Test
+    void shouldReceiveEightSnapshotsAtOnceInSmallestHeap(@TempDir Path directory) throws Exception {
+        List<String> limits = List.of("-Xmx64m", "-XX:+ExitOnOutOfMemoryError");
+
+        String output = Jvm.main(limits, EightAtOnce.class, List.of(directory.toString()))
+                .timeout(TIMEOUT)
+                .check();
+
+        assertThat(output).contains("8 intact copies");
+    }
+
+    /** Runs a receiver and eight senders, each of which waits halfway until all have come that far. */
+    static final class EightAtOnce {
+        private static final int SENDERS = 8;
+        private static final int BYTES = 64 << 20;
+
+        public static void main(String[] args) throws Exception {
+            Path file = Path.of(args[0], "data");
+            Files.copy(new GeneratedData(1, BYTES), file);
+            AtomicInteger intact = new AtomicInteger();
+            SnapshotReceiver receiver = new TestReceiver(Path.of(args[0], "received"), (snapshot, data) -> {
+                intact.addAndGet(Files.mismatch(file, data) < 0 ? 1 : 0);
+                return RaftCallback.ACCEPTED;
+            });
+            Phaser halfway = new Phaser(SENDERS);
+            List<JettyRaftTransport> senders = new ArrayList<>();
+            List<CompletableFuture<Void>> transfers = new ArrayList<>();
+            try (JettyRaftTransport to = SmallHeap.member(100, receiver)) {
+                for (int id = 1; id <= SENDERS; id++) {
+                    JettyRaftTransport from = SmallHeap.member(id, new FileSnapshotStore(Path.of(args[0], "of" + id)));
+                    senders.add(from);
+                    from.addPeer(new MemberId(100), to.urls());
+                    to.addPeer(new MemberId(id), from.urls());
+                }
+                for (int id = 1; id <= SENDERS; id++) {
+                    Envelope snapshot = Envelope.of(TestMember.message(MessageType.MsgSnap, id, 100, 0));
+                    transfers.add(senders.get(id - 1)
+                            .sendSnapshot(snapshot, pausing(SnapshotSource.of(file), halfway))
+                            .toCompletableFuture());
+                }
+                transfers.forEach(CompletableFuture::join);
+            } finally {
+                senders.forEach(JettyRaftTransport::close);
+            }
+            System.out.println(intact + " intact copies");
+        }
+
+        private static SnapshotSource pausing(SnapshotSource data, Phaser halfway) {
+            return new SnapshotSource() {
+                @Override
+                public long size() {
+                    return BYTES;
+                }
+
+                @Override
+                public int read(long position, ByteBuffer target) throws IOException {
+                    if (position >= BYTES / 2 && halfway.getPhase() == 0) {
+                        halfway.arriveAndAwaitAdvance();
+                    }
+                    return data.read(position, target);
+                }
+
+                @Override
+                public void close() throws IOException {
+                    data.close();
+                }
+            };
+        }
     }
 
     /** Runs both members in a JVM whose heap is an eighth of the snapshot size. */

@@ -70,6 +70,16 @@ public final class ContentReader {
          */
         boolean bytes(ByteBuffer buffer) throws Exception;
 
+        /**
+         * Called when all bytes that have arrived are consumed.
+         *
+         * @return true to wait for more bytes, or false to pause until {@link ContentReader#resume}
+         * @throws Exception to stop reading; the exception is passed to {@link #failed}
+         */
+        default boolean drained() throws Exception {
+            return true;
+        }
+
         /** Called when the body is complete. No further calls follow unless this method throws. */
         void end();
 
@@ -151,8 +161,17 @@ public final class ContentReader {
             while (turn > 0 && state.get() != State.DONE) {
                 Content.Chunk chunk = pending == null && mayReadSource ? source.read() : pending;
                 if (chunk == null) {
-                    source.demand(available);
-                    return;
+                    if (sink.drained()) {
+                        source.demand(available);
+                        return;
+                    }
+                    if (tryPark()) {
+                        return;
+                    }
+                    if (turnBytes == TURN_BYTES) {
+                        break;
+                    }
+                    continue;
                 }
                 pending = chunk;
                 if (Content.Chunk.isFailure(chunk)) {

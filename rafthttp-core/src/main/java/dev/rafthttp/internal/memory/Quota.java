@@ -129,6 +129,11 @@ public final class Quota {
         }
     }
 
+    private boolean isPlentiful(long bytes) {
+        return usedBytes.get() + bytes <= maxBytes / 2
+                && (parent != null ? parent.isPlentiful(bytes) : budget.usedBytes() + bytes <= budget.maxBytes() / 2);
+    }
+
     private void check(long bytes, long used) {
         if (bytes > maxBytes - used) {
             budget.recordPressure();
@@ -181,6 +186,24 @@ public final class Quota {
             if (closed) {
                 // Another thread may have closed the charge before these bytes were added, so release them here.
                 releaseCharged();
+            }
+        }
+
+        /**
+         * Like {@link #reserve}, for memory that only makes the request faster. It must leave half of the quota and of
+         * the budget free, so that no message is dropped or rejected for its sake.
+         *
+         * @return whether the memory is reserved
+         */
+        public boolean reserveIfPlentiful(long totalBytes) {
+            if (totalBytes > reserved && !isPlentiful(totalBytes - reserved)) {
+                return false;
+            }
+            try {
+                reserve(totalBytes);
+                return true;
+            } catch (MemoryLimitException takenMeanwhile) {
+                return false;
             }
         }
 

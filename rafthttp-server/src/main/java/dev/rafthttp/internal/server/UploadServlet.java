@@ -1,8 +1,5 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.error.MemoryLimitException;
-import dev.rafthttp.internal.jetty.ContentReader;
-import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -41,9 +38,6 @@ final class UploadServlet extends HttpServlet {
             RejectionReason.CLUSTER_ID_MISMATCH,
             RejectionReason.TO_FIELD_MISMATCH);
 
-    /** The memory that a part needs for an input buffer and its copy. */
-    private static final int PART_MEMORY_BYTES = 128 << 10;
-
     private final transient PeerEnvironment environment;
     private final transient Admission admission;
     private final transient Rejections rejections;
@@ -77,7 +71,7 @@ final class UploadServlet extends HttpServlet {
         UploadRequest parsed;
         try {
             if (request.getMethod().equals("PATCH") && !headers.isComplete()) {
-                new PartReader(uploads, upload, headers.offset(), request).reader.start();
+                readPart(uploads, upload, headers.offset(), request);
                 return;
             }
             parsed = switch (request.getMethod()) {
@@ -134,72 +128,34 @@ final class UploadServlet extends HttpServlet {
         }
     }
 
-    /** Passes a part's body to the upload as it arrives. Reading pauses while the upload writes to disk. */
-    private final class PartReader implements ContentReader.Sink {
-        private final Uploads uploads;
-        private final Peer sender;
-        private final String id;
-        private final long offset;
-        private final AsyncContext exchange;
-        private final Quota.Charge charge;
-        private final ContentReader reader;
-        private long position;
-
-        /** The upload's response to the last bytes. */
-        private volatile UploadResponse result = Status.DONE;
-
-        PartReader(Uploads uploads, AdmittedUpload upload, long offset, HttpServletRequest request) {
-            this.uploads = uploads;
-            this.sender = upload.sender();
-            this.id = upload.id();
-            this.offset = offset;
-            exchange = Exchanges.open(request);
-            charge = upload.quota().open();
-            reader = new ContentReader(Exchanges.body(request), environment.executor(), this);
-        }
-
-        @Override
-        public boolean bytes(ByteBuffer chunk) throws RejectedException {
-            if (result instanceof Rejected rejected) {
-                throw rejectionOf(rejected);
+    private void readPart(Uploads uploads, AdmittedUpload upload, long offset, HttpServletRequest request) {
+        AsyncContext exchange = Exchanges.open(request);
+        PartReader.Part part = new PartReader.Part() {
+            @Override
+            public void store(long position, ByteBuffer piece, boolean isLast, Consumer<UploadResponse> then) {
+                uploads.handle(upload.sender(), new PartData(upload.id(), offset, position, piece, isLast), then);
             }
-            if (!chunk.hasRemaining()) {
-                return true;
-            }
-            try {
-                charge.reserve(PART_MEMORY_BYTES);
-            } catch (MemoryLimitException e) {
-                throw new RejectedException(RejectionReason.POST_OUT_OF_MEMORY, String.valueOf(e.getMessage()), e);
-            }
-            pass(ByteBuffer.allocate(chunk.remaining()).put(chunk).flip(), false, response -> {
-                result = response;
-                reader.resume();
-            });
-            return false;
-        }
 
-        @Override
-        public void end() {
-            charge.close();
-            pass(ByteBuffer.allocate(0), true, response -> respond(exchange, response));
-        }
+            @Override
+            public void respond(UploadResponse response) {
+                UploadServlet.this.respond(exchange, response);
+            }
 
-        @Override
-        public void failed(Throwable cause) {
-            charge.close();
-            if (cause instanceof RejectedException rejection) {
-                rejections.rejectPost((HttpServletRequest) exchange.getRequest(), rejection);
-            } else {
-                // End the part to free its buffers. The connection is lost, so there is nobody to respond to.
-                pass(ByteBuffer.allocate(0), true, response -> {});
+            @Override
+            public void reject(Rejected rejected) {
+                rejections.rejectPost((HttpServletRequest) exchange.getRequest(), rejectionOf(rejected));
+            }
+
+            @Override
+            public void abort() {
                 Exchanges.abort(exchange);
             }
-        }
-
-        private void pass(ByteBuffer bytes, boolean isLast, Consumer<UploadResponse> then) {
-            PartData data = new PartData(id, offset, position, bytes, isLast);
-            position += bytes.remaining();
-            uploads.handle(sender, data, then);
-        }
+        };
+        new PartReader(
+                        Exchanges.body(request),
+                        environment.executor(),
+                        upload.quota().open(),
+                        part)
+                .start();
     }
 }
