@@ -5,15 +5,11 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.Lane;
 import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotProgress.State;
-import dev.rafthttp.internal.codec.BlockReader;
-import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.error.NodeDetachedException;
-import dev.rafthttp.internal.memory.CompressionContexts;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.common.LocalNode.Attachment;
@@ -33,14 +29,10 @@ import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
-import dev.rafthttp.spi.Compression;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -51,9 +43,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The receiving side of one upload. Appends each intact block, verifies the content and delivers the snapshot.
- * Confined to the executor of {@link Uploads}. Slow file operations run in the background, so that they do not delay
- * responses.
+ * The receiving side of one upload. Responds to its requests, and delivers the snapshot. Confined to the executor of
+ * {@link Uploads}, which never waits for the disk: a request is held while the {@link UploadWriter} works on it.
  */
 final class InboundUpload {
     private static final Logger LOG = LoggerFactory.getLogger(InboundUpload.class);
@@ -71,12 +62,17 @@ final class InboundUpload {
     private static final long WAIT_HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private enum Phase {
-        LOADING,
+        /** The writer waits for the file, loads it, or makes room for an offer. */
+        ACCEPTING,
         OPEN,
-        /** A background thread syncs and renames the file. */
+        /** The writer compares the content with a completion request. */
+        VERIFYING,
+        /** A background thread deletes the group's abandoned files, and syncs and renames this one. */
         COMPLETING,
         /** The node holds the snapshot. */
         WAITING,
+        /** The result is known, but is withheld until the file's space is free for the sender's next attempt. */
+        DELETING,
         ENDED
     }
 
@@ -89,29 +85,15 @@ final class InboundUpload {
     private final long index;
     private final Attachment attachment;
     private final Path path;
-    private final PartialFile file;
+    private final UploadWriter writer;
     private final SnapshotMeter meter;
     private final Consumer<InboundUpload> onVerified;
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-    private Phase phase = Phase.LOADING;
+    private Phase phase = Phase.OPEN;
     private String id = "";
-    private long announced;
     private boolean inline;
-    private long received;
-
-    /** The algorithm that the last offer's response allowed. */
-    private Optional<Compression> compression = Optional.empty();
-
-    // The reader and the offset of the part that is arriving.
-    private @Nullable BlockReader part;
-    private long partOffset;
-
-    /** Bytes that may be written before free space is checked again. */
-    private long allowance;
-
-    private long syncedUpTo;
-    private boolean isSyncing;
-    private long lastRequestNanos;
+    private volatile long lastRequestNanos;
 
     /** The sender's term in its latest offer, or 0 if unknown. A reelected sender resumes with a higher one. */
     private long senderTerm;
@@ -128,10 +110,16 @@ final class InboundUpload {
     /** The final result, which is sent in response to any request that arrives after the upload has ended. */
     private UploadResponse result = Status.PENDING;
 
-    private record HeldRequest(Runnable repeat, Consumer<UploadResponse> responder) {}
+    /** The response that was prepared for a held request. Its sender may have to repeat the request to collect it. */
+    private @Nullable Prepared prepared;
+
+    /** @param sharesFailure whether it is an offer that would start the same upload again if it were repeated */
+    private record HeldRequest(Runnable repeat, Consumer<UploadResponse> responder, boolean sharesFailure) {}
+
+    private record Prepared(UploadRequest request, UploadResponse response) {}
 
     /**
-     * Opens the partial file and starts hashing its existing content.
+     * Claims the partial file. The offer must be {@linkplain #handle handled} next.
      *
      * @param onVerified called when the content has matched its digest, before the snapshot is delivered
      */
@@ -153,16 +141,10 @@ final class InboundUpload {
         index = offer.index();
         attachment = environment.node().attachment();
         path = directory.pathOf(sender.id(), offer);
-        directory.acquire(path);
-        try {
-            file = new PartialFile(path);
-        } catch (IOException e) {
-            directory.release(path);
-            throw e;
-        }
         meter = sender.stats().newSnapshotMeter(Direction.INBOUND, group, term, index);
         meter.enter(State.RESUMING);
-        inBackground(file::load, () -> enter(Phase.OPEN));
+        writer = new UploadWriter(
+                environment, directory, path, sender, meter, cause -> ifIncomplete(() -> failOnDisk(cause)));
     }
 
     /** Returns the ID of the last accepted offer, or an empty string. */
@@ -203,7 +185,12 @@ final class InboundUpload {
 
     /** Returns whether the upload still owns its partial file. */
     boolean isTransferring() {
-        return phase != Phase.WAITING && phase != Phase.ENDED;
+        return isIncomplete() || phase == Phase.COMPLETING;
+    }
+
+    /** Returns whether the upload has ended, or is only deleting its file. */
+    boolean hasResult() {
+        return phase == Phase.DELETING || phase == Phase.ENDED;
     }
 
     /** Returns whether the node holds the snapshot, and the sender is presumed to be waiting for the outcome. */
@@ -217,7 +204,7 @@ final class InboundUpload {
 
     /** Returns whether the upload has not ended, and was offered for this partial file. */
     boolean uses(Path other) {
-        return phase != Phase.ENDED && path.equals(other);
+        return !hasResult() && path.equals(other);
     }
 
     /**
@@ -235,168 +222,115 @@ final class InboundUpload {
      */
     void handle(UploadRequest request, Consumer<UploadResponse> responder, Runnable repeat) {
         lastRequestNanos = environment.scheduler().nanoTime();
-        try {
-            if (phase == Phase.ENDED) {
-                responder.accept(request instanceof PartData && result == Status.DONE ? lost() : result);
-            } else if (request instanceof PartData data) {
-                responder.accept(onPartData(data));
-            } else if (request instanceof Cancel && isWaiting()) {
-                abandon();
-                responder.accept(Status.DONE);
-            } else if (phase != Phase.OPEN) {
-                isCanceled |= request instanceof Cancel;
-                hold(new HeldRequest(repeat, responder));
-            } else if (request instanceof Offer offer) {
-                responder.accept(accept(offer));
-            } else if (request instanceof Complete complete) {
-                complete(complete, new HeldRequest(repeat, responder));
-            } else {
-                end(lost(), true);
-                responder.accept(Status.DONE);
-            }
-        } catch (Throwable e) {
-            failOnDisk(e);
+        if (request instanceof PartData data) {
+            onPartData(data, responder);
+        } else if (phase != Phase.DELETING && prepared != null && prepared.request.equals(request)) {
+            responder.accept(collect(prepared));
+        } else if (phase == Phase.ENDED) {
             responder.accept(result);
+        } else if (request instanceof Cancel && isWaiting()) {
+            abandon();
+            responder.accept(Status.DONE);
+        } else {
+            if (request instanceof Cancel && isIncomplete()) {
+                end(lost(), true);
+                prepared = new Prepared(request, Status.DONE);
+            } else if (request instanceof Offer offer && phase == Phase.OPEN) {
+                accept(offer);
+            } else if (request instanceof Complete complete && phase == Phase.OPEN) {
+                verify(complete);
+            }
+            isCanceled |= request instanceof Cancel;
+            hold(new HeldRequest(repeat, responder, request instanceof Offer && isIncomplete()));
         }
     }
 
-    private static Rejected lost() {
+    static Rejected lost() {
         return new Rejected(RejectionReason.UNKNOWN_UPLOAD, "upload has ended or was superseded by a new offer");
     }
 
-    private Accepted accept(Offer offer) throws IOException {
-        closePart();
-        if (!id.isEmpty()) {
-            meter.retried(RetryReason.CONNECTION, "resumed at byte " + file.length());
-        }
-        announced = offer.length();
-        inline = offer.inline();
-        directory.reserve(Math.max(0, announced - file.length()));
-        // The ID must be unguessable: without TLS, any client that knows the ID can write to the upload.
-        id = UUID.randomUUID().toString();
-        meter.setTotal(announced);
-        meter.resumed(file.length());
-        CompressionContexts contexts = environment.memory().compressionContexts();
-        compression = environment
-                .config()
-                .compression()
-                .filter(own -> contexts.isAvailable())
-                .map(contexts::counted);
-        return new Accepted(
-                id,
-                file.length(),
-                file.digest(),
-                compression.map(Compression::name).stream().toList());
-    }
-
-    // Part handling.
-
-    private UploadResponse onPartData(PartData data) throws IOException {
-        if (phase == Phase.OPEN && data.position() == 0 && data.offset() == file.length()) {
-            closePart();
-            if (compression.isPresent()
-                    && !environment.memory().compressionContexts().isAvailable()) {
-                return new Rejected(RejectionReason.POST_OUT_OF_MEMORY, "all compression contexts are in use");
+    /** Continues after the writer's work, unless the upload has ended meanwhile. May be called from any thread. */
+    private void ifIncomplete(Runnable step) {
+        owner.execute(() -> {
+            if (isIncomplete()) {
+                step.run();
             }
-            part = new BlockReader(true, compression, environment.memory(), this::onChecksumMismatch);
-            partOffset = data.offset();
-        }
-        BlockReader blocks = part;
-        if (blocks == null || data.offset() != partOffset || data.position() != blocks.offset()) {
-            return new Rejected(
-                    RejectionReason.OFFSET_MISMATCH,
-                    "received a part at offset " + data.offset() + ", but the upload is at offset " + file.length());
-        }
-        try {
-            while (blocks.collect(data.bytes())) {
-                append(blocks.open());
-                blocks.release();
-            }
-        } catch (CorruptFrameException e) {
-            return damaged(String.valueOf(e.getMessage()));
-        } catch (FrameTooLargeException e) {
-            throw new SnapshotRejectedException(RejectionReason.INVALID_UPLOAD, String.valueOf(e.getMessage()));
-        }
-        syncIfDue();
-        if (data.isLast()) {
-            if (!blocks.isAtBlockBoundary()) {
-                return damaged("the body ends within a block");
-            }
-            closePart();
-        }
-        return Status.DONE;
+        });
     }
 
-    private void onChecksumMismatch() {
-        sender.stats().checksumMismatch(Lane.PIPELINE);
-        meter.retried(RetryReason.DAMAGED, "checksum mismatch after byte " + file.length());
+    private void accept(Offer offer) {
+        prepared = null;
+        phase = Phase.ACCEPTING;
+        writer.accept(
+                offer,
+                accepted -> ifIncomplete(() -> {
+                    if (!id.isEmpty()) {
+                        meter.retried(RetryReason.CONNECTION, "resumed at byte " + accepted.offset());
+                    }
+                    inline = offer.inline();
+                    meter.setTotal(offer.length());
+                    meter.resumed(accepted.offset());
+                    reopen(new Prepared(offer, accepted));
+                }));
     }
 
-    private Rejected damaged(String problem) {
-        closePart();
-        return new Rejected(RejectionReason.CHECKSUM_MISMATCH, "part at offset " + partOffset + ": " + problem);
+    private void reopen(Prepared response) {
+        prepared = response;
+        enter(Phase.OPEN);
     }
 
-    private void closePart() {
-        BlockReader blocks = part;
-        part = null;
-        if (blocks != null) {
-            blocks.close();
+    private UploadResponse collect(Prepared collected) {
+        prepared = null;
+        if (collected.response instanceof Accepted accepted) {
+            id = accepted.id();
         }
+        return collected.response;
     }
 
-    private void append(ByteBuffer content) throws IOException {
-        int bytes = content.remaining();
-        if (file.length() + bytes > announced) {
-            throw new SnapshotRejectedException(
-                    RejectionReason.INVALID_UPLOAD,
-                    "part at offset " + partOffset + " exceeds the declared upload size of " + announced + " bytes");
-        }
-        if (bytes > allowance) {
-            allowance = directory.reserve(bytes);
-        }
-        file.append(content);
-        allowance -= bytes;
-        received += bytes;
-        meter.add(bytes);
+    /** Returns whether the sender and the node that the upload began with are still there. Thread-safe. */
+    boolean isConnected() {
+        return !sender.isClosed() && attachment.isAttached();
     }
 
-    /**
-     * Syncs the file in the background while data is still arriving, so that the final sync has little left to write.
-     */
-    private void syncIfDue() {
-        if (!isSyncing && phase == Phase.OPEN && file.length() - syncedUpTo >= StagingDirectory.STRIDE_BYTES) {
-            isSyncing = true;
-            syncedUpTo = file.length();
-            inBackground(file::sync, () -> {
-                isSyncing = false;
-                syncIfDue();
-            });
+    /** Passes a piece of a part to the writer. May be called from any thread, to spare the data a handoff. */
+    void write(PartData data, Consumer<UploadResponse> responder) {
+        lastRequestNanos = environment.scheduler().nanoTime();
+        writer.write(data, responder, () -> owner.execute(() -> onPartData(data, responder)));
+    }
+
+    private void onPartData(PartData data, Consumer<UploadResponse> responder) {
+        if (isIncomplete()) {
+            write(data, responder);
+        } else if (hasResult()) {
+            ended.thenRun(() -> responder.accept(result == Status.DONE ? lost() : result));
+        } else {
+            responder.accept(writer.misplaced(data));
         }
     }
 
     // Upload completion.
 
-    private void complete(Complete request, HeldRequest waiting) throws IOException {
-        if (request.length() != file.length()) {
-            waiting.responder.accept(new Rejected(
-                    RejectionReason.OFFSET_MISMATCH,
-                    "upload length mismatch: declared " + request.length() + " bytes, stored " + file.length()
-                            + " bytes"));
+    private void verify(Complete request) {
+        prepared = null;
+        phase = Phase.VERIFYING;
+        writer.verify(
+                request,
+                () -> ifIncomplete(this::complete),
+                rejected -> ifIncomplete(() -> reopen(new Prepared(request, rejected))));
+    }
+
+    private void complete() {
+        StagedSnapshot staged;
+        try {
+            staged = directory.stage();
+        } catch (IOException e) {
+            failOnDisk(e);
             return;
         }
-        if (!request.digest().equals(file.digest())) {
-            String reason = "content does not match its digest; discarded " + file.length() + " bytes";
-            meter.retried(RetryReason.DAMAGED, reason);
-            throw new SnapshotRejectedException(RejectionReason.DIGEST_MISMATCH, reason);
-        }
-        closePart();
-        StagedSnapshot staged = directory.stage();
-        enter(Phase.COMPLETING);
+        phase = Phase.COMPLETING;
         meter.enter(State.COMPLETING);
-        hold(waiting);
         onVerified.accept(this);
-        environment.executor().execute(() -> handOver(staged));
+        directory.closed(group).thenRun(() -> environment.executor().execute(() -> handOver(staged)));
     }
 
     /** Delivers the snapshot. Runs on a background thread, which owns the file from now on. */
@@ -406,23 +340,41 @@ final class InboundUpload {
         Quota.Charge charge = environment.memory().unauthenticatedRequests().open();
         CompletionStage<Void> outcome;
         try {
-            Message message = extract(charge, staged.file());
+            deleteAbandoned();
+            Message message = extract(writer.file(), charge, staged.file());
             sender.posts().countReceived(message);
             owner.execute(() -> beginWait(staged));
             outcome = staged.deliver(sender.posts(), attachment, new Envelope(sender.id(), group, message), inline);
         } catch (Throwable e) {
             outcome = CompletableFuture.failedStage(e);
         }
-        outcome.whenComplete((done, failure) -> owner.execute(() -> {
-            delivered = null;
-            staged.discard();
-            charge.close();
-            if (failure == null) {
-                end(Status.DONE, true);
-            } else {
-                fail(Failures.cause(failure));
-            }
-        }));
+        outcome.whenComplete((done, failure) -> {
+            staged.beginDiscarding();
+            environment.executor().execute(() -> {
+                staged.discard();
+                charge.close();
+                owner.execute(() -> endWait(failure));
+            });
+        });
+    }
+
+    /** Deletes what the group's earlier leaders have left, because the node needs that space for its own copy. */
+    private void deleteAbandoned() {
+        try {
+            directory.deleteUnused(group);
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("cannot clean up snapshot upload files: {}", Failures.brief(e));
+        }
+    }
+
+    private void endWait(@Nullable Throwable failure) {
+        delivered = null;
+        if (failure == null) {
+            // The file has been renamed, so there is no deletion to wait for.
+            end(Status.DONE, false);
+        } else {
+            fail(Failures.cause(failure));
+        }
     }
 
     private void beginWait(StagedSnapshot staged) {
@@ -437,7 +389,7 @@ final class InboundUpload {
     /**
      * Extracts the message from the uploaded content, and durably stores the remaining snapshot data in {@code target}.
      */
-    private Message extract(Quota.Charge charge, Path target) throws IOException {
+    private Message extract(PartialFile file, Quota.Charge charge, Path target) throws IOException {
         long end = file.length() - Long.BYTES;
         long bytes = end < 0 ? -1 : file.readBefore(file.length(), Long.BYTES).getLong();
         int limit = environment.config().maxMessageBytes();
@@ -497,7 +449,7 @@ final class InboundUpload {
 
     /** Returns whether the upload has neither ended nor been verified. */
     boolean isIncomplete() {
-        return phase == Phase.LOADING || phase == Phase.OPEN;
+        return phase == Phase.ACCEPTING || phase == Phase.OPEN || phase == Phase.VERIFYING;
     }
 
     /** Ends the upload because its sender has disconnected. If the node holds the snapshot, withdraws it. */
@@ -543,26 +495,28 @@ final class InboundUpload {
     }
 
     private void end(UploadResponse outcome, boolean deletes) {
-        if (phase == Phase.ENDED) {
+        if (hasResult()) {
             return;
         }
         result = outcome;
-        lastRequestNanos = environment.scheduler().nanoTime();
-        try {
-            directory.release(path);
-            file.close();
-            if (deletes || (Files.exists(path) && Files.size(path) == 0)) {
-                Files.deleteIfExists(path);
-            }
-        } catch (IOException | RuntimeException e) {
-            LOG.warn("cannot clean up snapshot upload files: {}", Failures.brief(e));
+        prepared = null;
+        CompletionStage<Void> released = writer.close(deletes);
+        if (deletes) {
+            phase = Phase.DELETING;
+            released.thenRun(() -> owner.execute(this::publishResult));
+        } else {
+            publishResult();
         }
-        meter.end(outcome == Status.DONE, received);
-        closePart();
-        if (phase == Phase.LOADING) {
-            respondToHeld(outcome);
+    }
+
+    private void publishResult() {
+        lastRequestNanos = environment.scheduler().nanoTime();
+        meter.end(result == Status.DONE, writer.receivedBytes());
+        if (held != null && held.sharesFailure) {
+            respondToHeld(result);
         }
         enter(Phase.ENDED);
+        ended.complete(null);
     }
 
     // Deferred requests.
@@ -597,30 +551,5 @@ final class InboundUpload {
         if (waiting != null) {
             owner.execute(waiting.repeat);
         }
-    }
-
-    private interface FileWork {
-        void run() throws IOException;
-    }
-
-    /** @param then runs on the owner executor after the work succeeds, unless the upload has ended */
-    private void inBackground(FileWork work, Runnable then) {
-        environment.executor().execute(() -> {
-            try {
-                work.run();
-                owner.execute(() -> {
-                    if (isTransferring()) {
-                        then.run();
-                    }
-                });
-            } catch (Throwable e) {
-                // If the upload is completing, handOver() detects and reports the sync failure.
-                owner.execute(() -> {
-                    if (isIncomplete()) {
-                        failOnDisk(e);
-                    }
-                });
-            }
-        });
     }
 }

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,10 +39,10 @@ final class PartialFile implements Closeable {
         channel = StagingDirectory.open(path);
     }
 
-    /** Hashes the content left by an earlier attempt. */
-    void load() throws IOException {
+    /** Hashes the content left by an earlier attempt. If that is canceled, the file must be closed. */
+    void load(BooleanSupplier isCanceled) throws IOException {
         ByteBuffer piece = ByteBuffer.allocate((int) Math.min(READ_BYTES, channel.size()));
-        while (channel.read(piece.clear()) > 0) {
+        while (!isCanceled.getAsBoolean() && channel.read(piece.clear()) > 0) {
             length += piece.position();
             digest.update(piece.flip());
         }

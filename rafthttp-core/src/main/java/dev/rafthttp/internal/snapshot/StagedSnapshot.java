@@ -6,11 +6,13 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.internal.config.SnapshotFileCallback;
 import dev.rafthttp.internal.peer.common.LocalNode.Attachment;
 import dev.rafthttp.internal.peer.receive.PostReceiver;
+import dev.rafthttp.internal.snapshot.FileClaims.Claim;
 import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.spi.SnapshotReceiver;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -35,6 +37,7 @@ public final class StagedSnapshot {
 
     private final StagingDirectory directory;
     private final SnapshotReceiver receiver;
+    private final Claim claim;
     private final Path file;
     private final CompletableFuture<Void> abandoned = new CompletableFuture<>();
     private volatile @Nullable FileChannel channel;
@@ -44,10 +47,11 @@ public final class StagedSnapshot {
     private long size;
     private long allowance;
 
-    StagedSnapshot(StagingDirectory directory, SnapshotReceiver receiver, Path file) {
+    StagedSnapshot(StagingDirectory directory, SnapshotReceiver receiver, Claim claim) {
         this.directory = directory;
         this.receiver = receiver;
-        this.file = file;
+        this.claim = claim;
+        file = claim.file();
     }
 
     Path file() {
@@ -178,14 +182,24 @@ public final class StagedSnapshot {
         }
     }
 
+    /** Lets other transfers wait for the file's space until {@link #discard} has returned. Does not block. */
+    void beginDiscarding() {
+        directory.beginClosing(claim);
+    }
+
     /** Deletes the file, unless the receiver has moved it. Idempotent. */
     public void discard() {
-        directory.release(file);
-        FileChannel open = channel;
-        try (open) {
-            Files.deleteIfExists(file);
-        } catch (IOException e) {
-            LOG.warn("cannot delete {}: {}", file, Failures.brief(e));
+        beginDiscarding();
+        // A second call must not release the claim while the first one is still deleting.
+        synchronized (claim) {
+            FileChannel open = channel;
+            Closeable release = () -> directory.release(claim);
+            try (release;
+                    open) {
+                Files.deleteIfExists(file);
+            } catch (IOException e) {
+                LOG.warn("cannot delete {}: {}", file, Failures.brief(e));
+            }
         }
     }
 }

@@ -1,9 +1,11 @@
 package dev.rafthttp.internal.snapshot;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.snapshot.FileClaims.Claim;
+import dev.rafthttp.internal.snapshot.FileClaims.Reclaimable;
+import dev.rafthttp.internal.snapshot.FileClaims.Unused;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
@@ -12,24 +14,27 @@ import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.HexFormat;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -43,7 +48,10 @@ import org.jspecify.annotations.Nullable;
  * deleted when it expires, when its space is needed, or when another upload of its group is complete. The transports of a relay
  * share one instance.
  *
- * <p>Thread-safe; all methods block. The only purpose of the lock is to prevent the deletion of files that are in use.
+ * <p>The directory may also hold thousands of the node's own snapshots. It is therefore listed only by the periodic
+ * cleanup and when space is short, and {@link FileClaims} remembers the unused files in between.
+ *
+ * <p>Thread-safe. Methods block unless noted otherwise, but never while they hold a lock.
  */
 public final class StagingDirectory {
     /**
@@ -60,9 +68,13 @@ public final class StagingDirectory {
     private static final Pattern PARTIAL =
             Pattern.compile(PREFIX + "(\\p{XDigit}{16})-(\\p{XDigit}{16})-\\p{XDigit}{16}-\\p{XDigit}{16}\\.part");
 
-    private final SnapshotReceiver receiver;
+    // The capturing groups of that pattern.
+    private static final int SENDER = 1;
+    private static final int GROUP = 2;
 
-    @GuardedBy("this") private final Set<Path> inUse = new HashSet<>();
+    private final SnapshotReceiver receiver;
+    private final FileClaims claims = new FileClaims();
+    private volatile boolean isListed;
 
     private final AtomicReference<@Nullable Shortage> shortage = new AtomicReference<>();
 
@@ -73,8 +85,6 @@ public final class StagingDirectory {
      * @param neededBytes the part of the snapshot that did not fit, as far as it was known
      */
     public record Shortage(long nanoTime, long neededBytes, long availableBytes) {}
-
-    private record Unused(Path path, long sender, long group, long bytes, Instant modified) {}
 
     public StagingDirectory(SnapshotReceiver receiver) {
         this.receiver = receiver;
@@ -118,9 +128,9 @@ public final class StagingDirectory {
         }
     }
 
-    /** Returns a new temporary file, which the caller must discard. It is not created yet. */
+    /** Returns a new temporary file, which the caller must discard. It is not created yet, and never resumed. */
     public StagedSnapshot stage() throws IOException {
-        return new StagedSnapshot(this, receiver, newTemporary());
+        return new StagedSnapshot(this, receiver, claim(root().resolve(temporaryName())));
     }
 
     /**
@@ -134,28 +144,37 @@ public final class StagingDirectory {
         return root().resolve(name);
     }
 
-    /** Returns a new temporary path and marks it as in use. Uploads never resume from temporary files. */
-    private Path newTemporary() throws IOException {
-        Path file = root().resolve(PREFIX + UUID.randomUUID() + TEMPORARY_SUFFIX);
-        acquire(file);
-        return file;
+    private static String temporaryName() {
+        return PREFIX + UUID.randomUUID() + TEMPORARY_SUFFIX;
     }
 
-    synchronized void acquire(Path file) {
-        inUse.add(file);
+    /** See {@link FileClaims#claim}. Does not block. */
+    Claim claim(Path file) {
+        return claims.claim(file);
     }
 
-    synchronized void release(Path file) {
-        inUse.remove(file);
+    /** See {@link FileClaims#beginClosing}. Does not block. */
+    void beginClosing(Claim claim) {
+        claims.beginClosing(claim);
     }
 
-    private synchronized boolean isInUse(Path file) {
-        return inUse.contains(file);
+    /** Releases a granted claim, even if this method throws. A file that still exists becomes unused. */
+    void release(Claim claim) throws IOException {
+        Unused remains = null;
+        try {
+            remains = examine(claim.file()).orElse(null);
+        } finally {
+            claims.release(claim, remains);
+        }
     }
 
-    synchronized void deleteIfUnused(Path file) throws IOException {
-        if (!inUse.contains(file)) {
-            Files.deleteIfExists(file);
+    private static Optional<Unused> examine(Path file) throws IOException {
+        try {
+            BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class);
+            return Optional.of(
+                    new Unused(file, found.size(), found.lastModifiedTime().toInstant()));
+        } catch (NoSuchFileException e) {
+            return Optional.empty();
         }
     }
 
@@ -168,26 +187,41 @@ public final class StagingDirectory {
 
     /** Deletes expired partial files, and temporary files left by a crash. */
     public void deleteExpired(Instant now) throws IOException {
-        if (Files.notExists(root())) {
-            return;
-        }
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(root(), PREFIX + "*" + TEMPORARY_SUFFIX)) {
-            for (Path file : files) {
-                deleteIfUnused(file);
-            }
-        }
-        delete(unused().stream().filter(file -> file.modified.plus(MAX_AGE).isBefore(now)));
+        list();
+        delete(unused().filter(found ->
+                isTemporary(found.file()) || found.modified().plus(MAX_AGE).isBefore(now)));
     }
 
-    /** Deletes a group's partial files that no upload is using. */
+    /** Returns a stage that completes when the group's ended uploads have released their files. Does not block. */
+    CompletionStage<?> closed(long group) {
+        return CompletableFuture.allOf(releases(
+                claims.reclaimable().closing().stream().filter(claim -> isPartial(claim.file(), GROUP, group))));
+    }
+
+    /** Deletes a group's partial files that no upload is using, and temporary files left by a crash. */
     void deleteUnused(long group) throws IOException {
-        delete(unused().stream().filter(file -> file.group == group));
+        if (!isListed) {
+            list();
+        }
+        Predicate<Path> isAbandoned = file -> isTemporary(file) || isPartial(file, GROUP, group);
+        while (true) {
+            Reclaimable files = claims.reclaimable();
+            List<Unused> unused = files.unused().stream()
+                    .filter(found -> isAbandoned.test(found.file()))
+                    .toList();
+            CompletableFuture<?>[] cleaned =
+                    releases(files.cleaning().stream().filter(claim -> isAbandoned.test(claim.file())));
+            if (unused.isEmpty() && cleaned.length == 0) {
+                return;
+            }
+            delete(unused.stream());
+            CompletableFuture.allOf(cleaned).join();
+        }
     }
 
     /** Deletes a sender's oldest partial files if it has too many. */
     void deleteExcess(MemberId sender) throws IOException {
-        delete(unused().stream()
-                .filter(file -> file.sender == sender.value())
+        delete(unused().filter(found -> isPartial(found.file(), SENDER, sender.value()))
                 .sorted(Comparator.comparing(Unused::modified).reversed())
                 .skip(SnapshotDelivery.MAX_PER_GROUP));
     }
@@ -201,53 +235,138 @@ public final class StagingDirectory {
      *     in that case
      */
     long reserve(long bytes) throws IOException {
+        return grant(bytes, makeRoom(bytes));
+    }
+
+    /**
+     * Like {@link #reserve}, for a caller that can also wait, without a thread, for files that are being closed.
+     *
+     * @throws SpacePendingException if the bytes may fit after that
+     */
+    long tryReserve(long bytes) throws IOException, SpacePendingException {
+        Room room = makeRoom(bytes);
+        if (mayFree(room.ending, needed(bytes) - room.bytes)) {
+            throw new SpacePendingException(CompletableFuture.anyOf(releases(room.ending.stream())));
+        }
+        return grant(bytes, room);
+    }
+
+    private static long needed(long unsignedBytes) {
+        return unsignedBytes < 0 ? Long.MAX_VALUE : unsignedBytes;
+    }
+
+    /**
+     * @param bytes the free space. If that is not enough, it includes the unused files
+     * @param ending the claims whose release may add to it
+     */
+    private record Room(long bytes, List<Claim> ending) {}
+
+    private Room makeRoom(long bytes) throws IOException {
         SafeFiles.createDirectories(root());
-        long needed = bytes < 0 ? Long.MAX_VALUE : bytes;
+        long needed = needed(bytes);
         long free = freeBytes();
-        if (free < needed) {
-            List<Unused> files = unused();
-            long reclaimable = files.stream().mapToLong(Unused::bytes).sum();
-            boolean isEnough = free + reclaimable >= needed;
-            for (Iterator<Unused> oldest = files.iterator(); isEnough && free < needed && oldest.hasNext(); ) {
-                deleteIfUnused(oldest.next().path);
-                free = freeBytes();
+        if (free >= needed) {
+            return new Room(free, List.of());
+        }
+        list();
+        while (true) {
+            // Measure last, so that a file that is deleted in between cannot be missing from both figures.
+            Reclaimable files = claims.reclaimable();
+            free = freeBytes();
+            if (free >= needed) {
+                return new Room(free, List.of());
             }
-            if (free < needed) {
-                long available = isEnough ? free : free + reclaimable;
-                shortage.set(new Shortage(System.nanoTime(), needed, available));
-                throw new SnapshotRejectedException(
-                        RejectionReason.INSUFFICIENT_STORAGE,
-                        "not enough disk space or quota: " + Long.toUnsignedString(bytes) + " more bytes needed, "
-                                + available + " available");
+            long unused = files.unused().stream().mapToLong(Unused::bytes).sum();
+            if (unused >= needed - free) {
+                delete(files.unused().stream().limit(1));
+            } else if (mayFree(files.cleaning(), needed - free - unused)) {
+                CompletableFuture.anyOf(releases(files.cleaning().stream())).join();
+            } else {
+                return new Room(
+                        free + unused,
+                        Stream.concat(files.cleaning().stream(), files.closing().stream())
+                                .toList());
             }
         }
-        return Math.min(free, STRIDE_BYTES);
     }
 
-    /** Returns the unused partial files, oldest first. */
-    private List<Unused> unused() throws IOException {
-        List<Unused> unused = new ArrayList<>();
-        if (Files.notExists(root())) {
-            return unused;
-        }
-        SafeFiles.list(root()).forEach((file, attributes) -> {
-            Matcher name = PARTIAL.matcher(file.getFileName().toString());
-            if (name.matches() && !isInUse(file)) {
-                unused.add(new Unused(
-                        file,
-                        HexFormat.fromHexDigitsToLong(name.group(1)),
-                        HexFormat.fromHexDigitsToLong(name.group(2)),
-                        attributes.size(),
-                        attributes.lastModifiedTime().toInstant()));
+    /** Returns whether the files may be that large. One that has lost its name may still occupy any amount of space. */
+    private static boolean mayFree(List<Claim> ending, long bytes) throws IOException {
+        long missing = bytes;
+        for (Claim claim : ending) {
+            missing -= examine(claim.file()).map(Unused::bytes).orElse(missing);
+            if (missing <= 0) {
+                return true;
             }
-        });
-        unused.sort(Comparator.comparing(Unused::modified));
-        return unused;
+        }
+        return false;
     }
 
+    private long grant(long bytes, Room room) throws SnapshotRejectedException {
+        if (room.bytes < needed(bytes)) {
+            shortage.set(new Shortage(System.nanoTime(), needed(bytes), room.bytes));
+            throw new SnapshotRejectedException(
+                    RejectionReason.INSUFFICIENT_STORAGE,
+                    "not enough disk space or quota: " + Long.toUnsignedString(bytes) + " more bytes needed, "
+                            + room.bytes + " available");
+        }
+        return Math.min(room.bytes, STRIDE_BYTES);
+    }
+
+    private static CompletableFuture<?>[] releases(Stream<Claim> claims) {
+        return claims.map(Claim::released).toArray(CompletableFuture<?>[]::new);
+    }
+
+    /** Updates the unused files from the directory, which an earlier process or other code may have changed. */
+    private void list() throws IOException {
+        Set<Path> files = unused().map(Unused::file).collect(Collectors.toCollection(TreeSet::new));
+        if (!Files.notExists(root())) {
+            try (DirectoryStream<Path> found = Files.newDirectoryStream(
+                    root(), file -> isTemporary(file) || nameOf(file).matches())) {
+                found.forEach(files::add);
+            } catch (DirectoryIteratorException e) {
+                throw e.getCause();
+            }
+        }
+        for (Path file : files) {
+            Optional<Claim> claim = claims.claimForCleaning(file);
+            if (claim.isPresent()) {
+                release(claim.get());
+            }
+        }
+        isListed = true;
+    }
+
+    private static boolean isTemporary(Path file) {
+        String name = String.valueOf(file.getFileName());
+        return name.startsWith(PREFIX) && name.endsWith(TEMPORARY_SUFFIX);
+    }
+
+    private static Matcher nameOf(Path file) {
+        return PARTIAL.matcher(String.valueOf(file.getFileName()));
+    }
+
+    /** Returns whether it is a partial file with the given {@link #SENDER} or {@link #GROUP}. */
+    private static boolean isPartial(Path file, int field, long value) {
+        Matcher name = nameOf(file);
+        return name.matches() && HexFormat.fromHexDigitsToLong(name.group(field)) == value;
+    }
+
+    private Stream<Unused> unused() {
+        return claims.reclaimable().unused().stream();
+    }
+
+    /** Deletes those of the files that are still unused. */
     private void delete(Stream<Unused> files) throws IOException {
-        for (Unused file : files.toList()) {
-            deleteIfUnused(file.path);
+        for (Unused found : files.toList()) {
+            Optional<Claim> claim = claims.claimForCleaning(found.file());
+            if (claim.isPresent()) {
+                try {
+                    Files.deleteIfExists(found.file());
+                } finally {
+                    release(claim.get());
+                }
+            }
         }
     }
 }

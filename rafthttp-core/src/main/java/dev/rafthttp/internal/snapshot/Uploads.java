@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
@@ -8,6 +9,7 @@ import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
+import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
 import dev.rafthttp.internal.snapshot.UploadRequest.ToUpload;
 import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
 import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
@@ -20,10 +22,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -36,8 +41,7 @@ import org.slf4j.event.Level;
  * Manages inbound resumable uploads. The result of a finished upload is kept until the snapshot timeout elapses, in
  * case the sender missed the response and retries.
  *
- * <p>Thread-safe. The {@link #owner} executor owns the state. Its tasks write to disk, so they never run on a caller's
- * thread.
+ * <p>Thread-safe. The {@link #owner} executor owns the state. All uploads share it, so its tasks never access the disk.
  */
 public final class Uploads {
     private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
@@ -46,11 +50,20 @@ public final class Uploads {
 
     private final PeerEnvironment environment;
     private final Executor owner;
+
+    /** Deletes the files that no upload waits for. */
+    private final Executor cleaner;
+
     private final StagingDirectory directory;
-    private final List<InboundUpload> uploads = new ArrayList<>();
     private final List<Cancellable> timers = new ArrayList<>();
 
-    /** The uploads by ID. A concurrent map, because {@link #knows} reads it from other threads. */
+    /** The uploads that had no result at the last request. A request examines only these. */
+    private final List<InboundUpload> uploads = new ArrayList<>();
+
+    /** Each sender's uploads, including those that have ended recently, of which there can be thousands. */
+    private final Map<MemberId, Set<InboundUpload>> remembered = new LinkedHashMap<>();
+
+    /** The uploads by ID. A concurrent map, because the threads that read requests use it too. */
     private final Map<String, InboundUpload> byId = new ConcurrentHashMap<>();
 
     private volatile boolean closed;
@@ -59,6 +72,7 @@ public final class Uploads {
     public Uploads(PeerEnvironment environment, StagingDirectory directory) {
         this.environment = environment;
         owner = new LimitedExecutor(environment.executor(), 1);
+        cleaner = new LimitedExecutor(environment.executor(), 1);
         this.directory = directory;
     }
 
@@ -71,9 +85,9 @@ public final class Uploads {
     public void start() {
         owner.execute(() -> {
             if (!closed) {
-                cleanUp();
+                deleteExpired();
                 every(Math.max(1, timeoutNanos() / 4), this::dropIdle);
-                every(EXPIRY_PERIOD_NANOS, this::cleanUp);
+                every(EXPIRY_PERIOD_NANOS, this::deleteExpired);
             }
         });
     }
@@ -99,11 +113,18 @@ public final class Uploads {
     }
 
     /**
-     * Handles a request without blocking.
+     * Handles a request without blocking. The pieces of a part are stored in the order of the calls.
      *
      * @param responder called once with the response. Must not throw.
      */
     public void handle(Peer sender, UploadRequest request, Consumer<UploadResponse> responder) {
+        if (request instanceof PartData data) {
+            InboundUpload upload = byId.get(data.id());
+            if (upload != null && upload.sender().equals(sender) && upload.isConnected() && !closed) {
+                upload.write(data, responder);
+                return;
+            }
+        }
         owner.execute(() -> dispatch(sender, request, responder));
     }
 
@@ -118,11 +139,12 @@ public final class Uploads {
             responder.accept(new Rejected(RejectionReason.SNAPSHOT_NOT_SAVED, Failures.brief(e)));
             return;
         }
+        String previousId = upload.id();
         upload.handle(
                 request,
                 response -> {
                     if (response instanceof Accepted accepted) {
-                        byId.values().remove(upload);
+                        byId.remove(previousId);
                         byId.put(accepted.id(), upload);
                     }
                     responder.accept(response);
@@ -138,6 +160,7 @@ public final class Uploads {
         // as a removed one.
         uploads.stream().filter(upload -> upload.sender().isClosed()).forEach(InboundUpload::suspend);
         uploads.forEach(InboundUpload::abortIfNodeDetached);
+        uploads.removeIf(InboundUpload::hasResult);
         if (request instanceof ToUpload named) {
             if (!knows(sender, named.id())) {
                 throw new SnapshotRejectedException(
@@ -218,7 +241,7 @@ public final class Uploads {
         // Limit each peer's remembered uploads to a quarter of the tracked group limit, because a remembered upload
         // needs several times as much memory as other per-group state.
         long maxUploads = environment.memory().maxTrackedGroups() / 4;
-        if (own.size() >= maxUploads) {
+        if (remembered.getOrDefault(sender.id(), Set.of()).size() >= maxUploads) {
             throw new SnapshotRejectedException(
                     RejectionReason.SNAPSHOTS_TOO_MANY,
                     "too many recent uploads from peer " + sender.id() + " (limit " + maxUploads
@@ -240,23 +263,12 @@ public final class Uploads {
                 Long.toUnsignedString(offer.term()),
                 Long.toUnsignedString(offer.index()),
                 sender.id());
-        directory.deleteExcess(sender.id());
-        InboundUpload upload = new InboundUpload(environment, owner, directory, sender, offer, this::deleteAbandoned);
+        InboundUpload upload =
+                new InboundUpload(environment, owner, directory, sender, offer, this::suspendObsoletedBy);
         uploads.add(upload);
+        remembered.computeIfAbsent(sender.id(), id -> new LinkedHashSet<>()).add(upload);
+        cleanUp(() -> directory.deleteExcess(sender.id()));
         return upload;
-    }
-
-    /**
-     * Deletes what the group's earlier leaders have left, because the node is about to need that space for its own copy
-     * of the verified snapshot.
-     */
-    private void deleteAbandoned(InboundUpload verified) {
-        suspendObsoletedBy(verified);
-        try {
-            directory.deleteUnused(verified.group());
-        } catch (IOException | RuntimeException e) {
-            LOG.warn("cannot clean up snapshot upload files: {}", Failures.brief(e));
-        }
     }
 
     /**
@@ -277,26 +289,46 @@ public final class Uploads {
     }
 
     private void dropIdle() {
-        for (InboundUpload upload : List.copyOf(uploads)) {
-            // A waiting sender is silent between its polls, however short this member's timeout is.
-            long silenceNanos = upload.isWaiting() ? 2 * SnapshotUpload.MAX_WAIT_POLL_NANOS : 0;
-            if (upload.idleNanos() > timeoutNanos() + silenceNanos) {
-                upload.abandon();
-                // Until the node releases the snapshot, it counts toward the sender's limit of recent uploads.
-                if (!upload.isHeldByNode()) {
-                    uploads.remove(upload);
-                    byId.remove(upload.id());
-                }
-            }
-        }
+        remembered.values().forEach(own -> own.removeIf(this::dropIfIdle));
+        remembered.values().removeIf(Set::isEmpty);
+        uploads.removeIf(InboundUpload::hasResult);
     }
 
-    private void cleanUp() {
-        try {
-            directory.deleteExpired(environment.scheduler().now());
-        } catch (IOException e) {
-            LOG.warn("cannot clean up snapshot upload files: {}", Failures.brief(e));
+    /** Returns whether the upload can be forgotten. */
+    private boolean dropIfIdle(InboundUpload upload) {
+        // A waiting sender is silent between its polls, however short this member's timeout is.
+        long silenceNanos = upload.isWaiting() ? 2 * SnapshotUpload.MAX_WAIT_POLL_NANOS : 0;
+        if (upload.idleNanos() <= timeoutNanos() + silenceNanos) {
+            return false;
         }
+        upload.abandon();
+        // Until the node releases the snapshot, it counts toward the sender's limit of recent uploads.
+        if (upload.isHeldByNode()) {
+            return false;
+        }
+        byId.remove(upload.id());
+        return true;
+    }
+
+    private void deleteExpired() {
+        cleanUp(() -> directory.deleteExpired(environment.scheduler().now()));
+    }
+
+    private interface Deletion {
+        void run() throws IOException;
+    }
+
+    private void cleanUp(Deletion deletion) {
+        cleaner.execute(() -> {
+            try {
+                // After the close, the directory may belong to a new transport.
+                if (!closed) {
+                    deletion.run();
+                }
+            } catch (IOException e) {
+                LOG.warn("cannot clean up snapshot upload files: {}", Failures.brief(e));
+            }
+        });
     }
 
     /** Suspends all uploads without blocking. Their files are kept for resuming after a restart. Idempotent. */

@@ -24,11 +24,14 @@ import dev.rafthttp.internal.snapshot.UploadResponse.Status;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.FileOperation;
 import dev.rafthttp.testkit.FileOperation.Kind;
+import dev.rafthttp.testkit.ManualExecutor;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -46,6 +49,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the receiver's guarantees and limits with requests that our own sender would not make. */
 class InboundUploadTest {
     private static final int QUOTA = 16 << 20;
+    private static final Duration SLOW_SYNC = ofSeconds(20);
     private static final ByteString DATA = ByteString.copyFromUtf8("the state machine");
     private static final Message MESSAGE = UploadFixture.message(5);
     private static final ByteString CONTENT = content(MESSAGE);
@@ -163,6 +167,7 @@ class InboundUploadTest {
         List<Path> ofGroup =
                 List.of(writePartialFile(other, 0, 4), writePartialFile(other, 0, 5), writePartialFile(other, 0, 6));
         Path ofOtherGroup = writePartialFile(other, 1, 4);
+        receiver.restart();
         receiver.accepted = new CompletableFuture<>();
 
         assertThat(upload(CONTENT)).isEqualTo(Status.WAITING);
@@ -297,6 +302,7 @@ class InboundUploadTest {
         for (int index = 10; index <= 10 + SnapshotDelivery.MAX_PER_GROUP; index++) {
             own.add(writePartialFile(receiver.sender.id(), 0, index));
         }
+        receiver.restart();
 
         offer(5, 1);
 
@@ -375,6 +381,161 @@ class InboundUploadTest {
 
         assertRejected(request(new Offer(7, 0, 0, 5, 100, false)), RejectionReason.INVALID_UPLOAD);
         assertThat(upload(CONTENT)).isEqualTo(Status.DONE);
+    }
+
+    @Test
+    void shouldReceiveOtherUploadWhileOneIsBlockedOnDisk() {
+        ManualExecutor threads = new ManualExecutor();
+        List<UploadResponse> responses = new ArrayList<>();
+        String blocked = ((Accepted) request(new Offer(1, 0, 0, 5, 100, false))).id();
+        String id = offer(5, CONTENT.size()).id();
+        receiver.executor = threads;
+        receiver.onFreeBytes = () -> {
+            // This call does not return until the other threads have nothing left to do.
+            receiver.onFreeBytes = () -> {};
+            receiver.uploads.handle(receiver.sender, partData(id, 0, CONTENT), responses::add);
+            receiver.uploads.handle(receiver.sender, new Complete(id, CONTENT.size(), digest(CONTENT)), responses::add);
+            receiver.uploads.handle(receiver.sender, new Offer(2, 0, 0, 5, 100, false), responses::add);
+            threads.runAll();
+            responses.add(Status.PENDING);
+        };
+
+        receiver.uploads.handle(receiver.sender, partData(blocked, 0, DATA), response -> {});
+        threads.runAll();
+
+        assertThat(responses).hasSize(4).endsWith(Status.PENDING).noneMatch(Rejected.class::isInstance);
+        assertThat(receiver.received).containsExactly(DATA);
+    }
+
+    @Test
+    void shouldDeliverOtherGroupWhileSupersededUploadIsSyncing() {
+        beginSlowSync(receiver.newPeer(3), 1);
+        assertThat(request(new Offer(1, 2, 0, 6, 100, false))).isInstanceOf(Accepted.class);
+
+        assertThat(upload(CONTENT)).isEqualTo(Status.DONE);
+    }
+
+    @Test
+    void shouldAnswerPendingUntilSupersededUploadHasFreedItsSpace() {
+        Peer deposed = receiver.newPeer(3);
+        beginSlowSync(deposed, 0);
+
+        assertThat(offerInTerm(receiver.sender, 2, 6, QUOTA)).isEqualTo(Status.PENDING);
+        assertThat(offerInTerm(receiver.sender, 2, 6, QUOTA)).isEqualTo(Status.PENDING);
+        receiver.pass(SLOW_SYNC);
+
+        assertThat(offerInTerm(receiver.sender, 2, 6, QUOTA)).isInstanceOf(Accepted.class);
+        assertThat(pathOf(deposed.id(), 0, 5)).doesNotExist();
+    }
+
+    @Test
+    void shouldRejectOfferAtOnceWhenSupersededUploadCannotFreeEnough() {
+        beginSlowSync(receiver.newPeer(3), 0);
+
+        assertRejected(offerInTerm(receiver.sender, 2, 6, QUOTA + 1), RejectionReason.INSUFFICIENT_STORAGE);
+    }
+
+    @Test
+    void shouldAskForNewOfferWhenPartNeedsSpaceOfSupersededUpload() {
+        ByteString large = ByteString.copyFrom(new byte[QUOTA - (1 << 20)]);
+        Offer offer = new Offer(1, 0, 0, 5, large.size(), false);
+        String id = ((Accepted) request(offer)).id();
+        beginSlowSync(receiver.newPeer(3), 0);
+        offerInTerm(receiver.sender, 2, 6, 100);
+
+        assertRejected(part(id, 0, large), RejectionReason.SNAPSHOTS_TOO_MANY);
+        assertThat(request(offer)).isEqualTo(Status.PENDING);
+        receiver.pass(SLOW_SYNC);
+
+        Accepted resumed = (Accepted) request(offer);
+        assertThat(resumed.offset()).isPositive();
+        assertThat(part(resumed.id(), resumed.offset(), large.substring((int) resumed.offset())))
+                .isEqualTo(Status.DONE);
+    }
+
+    @Test
+    void shouldResumeOnlyAfterPreviousUploadHasClosedFile() {
+        beginSlowSync(receiver.sender, 0);
+        offerInTerm(receiver.newPeer(3), 2, 6, 100);
+
+        assertThat(offerInTerm(receiver.sender, 3, 5, QUOTA)).isEqualTo(Status.PENDING);
+        receiver.pass(SLOW_SYNC);
+
+        assertThat(((Accepted) offerInTerm(receiver.sender, 3, 5, QUOTA)).offset())
+                .isEqualTo(StagingDirectory.STRIDE_BYTES);
+    }
+
+    @Test
+    void shouldDeliverOnlyAfterSupersededUploadOfGroupIsDeleted() {
+        Peer deposed = receiver.newPeer(3);
+        beginSlowSync(deposed, 0);
+        List<Boolean> existed = new ArrayList<>();
+        receiver.onDelivery = () -> existed.add(Files.exists(pathOf(deposed.id(), 0, 5)));
+        String id = ((Accepted) offerInTerm(receiver.sender, 2, 5, CONTENT.size())).id();
+        part(id, 0, CONTENT);
+        Complete complete = new Complete(id, CONTENT.size(), digest(CONTENT));
+
+        assertThat(request(complete)).isEqualTo(Status.PENDING);
+        receiver.pass(SLOW_SYNC);
+
+        assertThat(request(complete)).isEqualTo(Status.DONE);
+        assertThat(existed).containsExactly(false);
+    }
+
+    @Test
+    void shouldConfirmCancellationOnlyAfterFileIsDeleted() throws IOException {
+        Cancel cancel = new Cancel(beginSlowSync(receiver.sender, 0));
+
+        assertThat(request(cancel)).isEqualTo(Status.PENDING);
+        receiver.pass(SLOW_SYNC);
+
+        assertThat(request(cancel)).isEqualTo(Status.DONE);
+        assertThat(receiver.files()).isEmpty();
+    }
+
+    @Test
+    void shouldListDirectoryOnlyInPeriodicCleanupWhenThereIsNoQuota() throws IOException {
+        receiver.close();
+        receiver = new UploadFixture(Long.MAX_VALUE);
+        Path older = writePartialFile(new MemberId(3), 0, 4);
+        receiver.restart();
+        receiver.pass(ofSeconds(1));
+        FileTime listed = lastListing();
+
+        assertThat(upload(CONTENT)).isEqualTo(Status.DONE);
+
+        assertThat(older).doesNotExist();
+        assertThat(lastListing()).isEqualTo(listed);
+        receiver.pass(ofSeconds(60));
+        assertThat(lastListing()).isGreaterThan(listed);
+    }
+
+    @Test
+    void shouldCountFilesOfOtherCodeAgainstQuota() throws IOException {
+        receiver.pass(ofSeconds(1));
+        Path stored = Files.write(receiver.store.directory().resolve("own"), new byte[1]);
+        writePartialFile(new MemberId(3), 1, 4);
+        assertRejected(offerInTerm(receiver.sender, 1, 5, QUOTA), RejectionReason.INSUFFICIENT_STORAGE);
+
+        Files.delete(stored);
+
+        assertThat(offerInTerm(receiver.sender, 1, 5, QUOTA)).isInstanceOf(Accepted.class);
+    }
+
+    private FileTime lastListing() throws IOException {
+        return (FileTime) Files.getAttribute(receiver.store.directory(), "lastAccessTime");
+    }
+
+    /** Uploads enough in term 1 to start a background sync, which takes {@link #SLOW_SYNC}. Returns the upload's ID. */
+    private String beginSlowSync(Peer sender, long group) {
+        ByteString stride = ByteString.copyFrom(new byte[(int) StagingDirectory.STRIDE_BYTES]);
+        String id = ((Accepted) request(sender, new Offer(group, 1, 0, 5, QUOTA, false))).id();
+        receiver.uploads.handle(sender, partData(id, 0, stride), response -> {});
+        // The write has been submitted, and it submits only the sync.
+        receiver.taskDelayNanos = SLOW_SYNC::toNanos;
+        receiver.pass(ZERO);
+        receiver.taskDelayNanos = () -> 0;
+        return id;
     }
 
     private void configure(UnaryOperator<TestConfig> changes) throws IOException {

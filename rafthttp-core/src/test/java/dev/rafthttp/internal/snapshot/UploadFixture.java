@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
@@ -47,7 +48,9 @@ final class UploadFixture implements AutoCloseable {
 
     CompletionStage<Void> accepted = RaftCallback.ACCEPTED;
     Runnable onDelivery = () -> {};
+    Runnable onFreeBytes = () -> {};
     LongSupplier taskDelayNanos = () -> 0;
+    Executor executor = task -> member.scheduler.schedule(task, taskDelayNanos.getAsLong());
     StagingDirectory directory;
     Uploads uploads;
 
@@ -67,9 +70,7 @@ final class UploadFixture implements AutoCloseable {
     }
 
     private UploadFixture(long quota, UnaryOperator<TestConfig> changes, Optional<Path> root) {
-        environment = member.environment(
-                config -> changes.apply(config.groups(true)),
-                task -> member.scheduler.schedule(task, taskDelayNanos.getAsLong()));
+        environment = member.environment(config -> changes.apply(config.groups(true)), task -> executor.execute(task));
         sender = newPeer();
         memory = Jimfs.newFileSystem(Configuration.unix().toBuilder()
                 .setBlockSize(512)
@@ -112,6 +113,7 @@ final class UploadFixture implements AutoCloseable {
 
             @Override
             public long freeBytes() throws IOException {
+                onFreeBytes.run();
                 return store.freeBytes();
             }
 
