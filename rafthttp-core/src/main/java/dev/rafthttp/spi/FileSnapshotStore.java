@@ -6,16 +6,20 @@ import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores each received snapshot in a file that only its owner can read, and then passes the message to Raft.
@@ -32,6 +36,9 @@ public final class FileSnapshotStore implements SnapshotReceiver {
 
     private final Path directory;
     private final long maxBytes;
+
+    /** Looked up only once, because that reads the system's table of mounts. */
+    private volatile @Nullable FileStore disk;
 
     /**
      * Identifies a snapshot. All numbers are unsigned.
@@ -66,16 +73,38 @@ public final class FileSnapshotStore implements SnapshotReceiver {
      * Creates a store. If the directory does not exist, it is created, and only its owner can access it.
      *
      * @param maxBytes the quota for all files in the directory. Each transfer in progress may exceed it by 8 MiB
-     * @throws UncheckedIOException if the directory cannot be created
+     * @throws UncheckedIOException if the directory cannot be created, or, on a platform that syncs directories, cannot
+     *     be written or synced. A full disk is no error
      */
     public FileSnapshotStore(Path directory, long maxBytes) {
         this.maxBytes = maxBytes;
         try {
-            SafeFiles.createDirectories(directory);
-            this.directory = directory.toRealPath();
+            this.directory = create(directory);
         } catch (IOException e) {
             throw new UncheckedIOException(
                     "cannot create the snapshot directory " + directory.toAbsolutePath() + ": " + Failures.brief(e), e);
+        }
+        try {
+            if (Files.exists(this.directory)) {
+                // The transport deletes a file with such a name if a crash leaves it behind.
+                SafeFiles.probe(this.directory.resolve("upload-" + UUID.randomUUID() + ".tmp"));
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(
+                    "cannot write to or sync the snapshot directory " + directory.toAbsolutePath() + ": "
+                            + Failures.brief(e) + "; use a writable file system that supports fsync on directories",
+                    e);
+        }
+    }
+
+    private static Path create(Path directory) throws IOException {
+        try {
+            SafeFiles.createDirectories(directory);
+            return directory.toRealPath();
+        } catch (IOException e) {
+            SafeFiles.throwUnlessOutOfSpace(e);
+            // The transport tries again for each snapshot.
+            return directory.toAbsolutePath();
         }
     }
 
@@ -92,8 +121,8 @@ public final class FileSnapshotStore implements SnapshotReceiver {
     }
 
     /**
-     * Returns the free space on the disk or the remaining quota, whichever is less. The directory is listed on each
-     * call, because other code may delete files.
+     * Returns the free space on the disk or the remaining quota, whichever is less. With a quota, each call lists
+     * the directory, because other code may add or delete files.
      */
     @Override
     public long freeBytes() throws IOException {
@@ -103,7 +132,12 @@ public final class FileSnapshotStore implements SnapshotReceiver {
                     .mapToLong(BasicFileAttributes::size)
                     .sum();
         }
-        return Math.max(0, Math.min(SnapshotReceiver.super.freeBytes(), quotaLeft));
+        FileStore known = disk;
+        if (known == null) {
+            known = Files.getFileStore(directory);
+            disk = known;
+        }
+        return Math.max(0, Math.min(SafeFiles.spareBytes(known), quotaLeft));
     }
 
     /** Returns the data file of a MsgSnap that was passed to {@code RaftCallback.processSnapshot}. */

@@ -3,8 +3,8 @@ package dev.rafthttp.spi;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.internal.util.SafeFiles;
 import java.io.IOException;
-import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletionStage;
@@ -43,11 +43,9 @@ public interface SnapshotReceiver {
 
     /**
      * Returns the number of bytes that the transport may still write to the directory, at least 0. The default reserves
-     * 5% of the disk, up to 1 GiB, for Raft's log.
+     * 5% of the disk, up to 1 GiB, for Raft's log. It returns {@link Long#MAX_VALUE} if the disk reports a size of 0.
      */
     default long freeBytes() throws IOException {
-        FileStore disk = Files.getFileStore(directory());
-        long reserve = Math.min(disk.getTotalSpace() / 20, 1 << 30);
-        return Math.max(0, disk.getUsableSpace() - reserve);
+        return SafeFiles.spareBytes(Files.getFileStore(directory()));
     }
 }

@@ -9,6 +9,8 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.FileSnapshotStore.Key;
+import dev.rafthttp.testkit.FileOperation;
+import dev.rafthttp.testkit.FileOperation.Kind;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -132,6 +134,16 @@ class FileSnapshotStoreTest {
         assertThatThrownBy(() -> new FileSnapshotStore(file))
                 .isInstanceOf(UncheckedIOException.class)
                 .hasMessageContaining("cannot create the snapshot directory " + file);
+    }
+
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows cannot sync directories")
+    void shouldTryWritingAndSyncingAtStart() throws IOException {
+        List<FileOperation> operations = FileOperation.record(directory, () -> new FileSnapshotStore(directory, 0));
+
+        assertThat(operations).map(FileOperation::kind).containsExactly(Kind.WRITE, Kind.SYNC, Kind.SYNC);
+        assertThat(operations).endsWith(FileOperation.sync(directory));
+        assertThat(directory).isEmptyDirectory();
     }
 
     @Test

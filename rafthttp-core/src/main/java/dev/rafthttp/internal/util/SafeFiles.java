@@ -4,8 +4,11 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
+import java.nio.file.FileStore;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
@@ -19,11 +22,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /** Size-limited reads, private files, and durable directory operations. All methods block. */
 public final class SafeFiles {
     private static final String PRIVATE_FILE = "rw-------";
     private static final String PRIVATE_DIRECTORY = "rwx------";
+
+    /** The texts of ENOSPC and EDQUOT, for which Java has neither exception classes nor codes. */
+    private static final Pattern OUT_OF_SPACE = Pattern.compile("(?i)no space left on device|quota exceeded");
 
     private SafeFiles() {}
 
@@ -100,6 +107,46 @@ public final class SafeFiles {
         boolean existed = Files.deleteIfExists(file);
         sync(file.toAbsolutePath().resolveSibling(""));
         return existed;
+    }
+
+    /**
+     * Checks that a file can be stored durably, by writing, syncing and deleting it. A full disk passes, because that
+     * can end without a restart. So does every platform that does not sync directories.
+     */
+    public static void probe(Path file) throws IOException {
+        if (!isPosix(file)) {
+            return;
+        }
+        try (FileChannel channel = openPrivate(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            channel.write(ByteBuffer.allocate(1));
+            channel.force(true);
+        } catch (IOException e) {
+            throwUnlessOutOfSpace(e);
+        } finally {
+            Files.deleteIfExists(file);
+        }
+        try {
+            sync(file.toAbsolutePath().resolveSibling(""));
+        } catch (IOException e) {
+            throwUnlessOutOfSpace(e);
+        }
+    }
+
+    /** Throws the failure, unless its cause is a full disk or an exhausted disk quota. */
+    public static void throwUnlessOutOfSpace(IOException failure) throws IOException {
+        String reason = failure instanceof FileSystemException named ? named.getReason() : failure.getMessage();
+        if (reason == null || !OUT_OF_SPACE.matcher(reason).find()) {
+            throw failure;
+        }
+    }
+
+    /**
+     * Returns the space on a disk that snapshots may use. It leaves 5% of the disk, up to 1 GiB, for Raft's log. Some
+     * network and FUSE file systems report a size of 0, which means that they do not know it.
+     */
+    public static long spareBytes(FileStore disk) throws IOException {
+        long total = disk.getTotalSpace();
+        return total == 0 ? Long.MAX_VALUE : Math.max(0, disk.getUsableSpace() - Math.min(total / 20, 1 << 30));
     }
 
     /** Makes directory entries durable. Only POSIX systems need and support an explicit directory sync. */

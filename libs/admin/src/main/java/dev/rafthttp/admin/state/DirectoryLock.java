@@ -65,8 +65,13 @@ public final class DirectoryLock implements AutoCloseable {
             if (lock == null) {
                 throw new DirectoryInUseException(directory, text(channel));
             }
-            channel.truncate(0);
-            channel.write(ByteBuffer.wrap(self.getBytes(StandardCharsets.UTF_8)), 0);
+            try {
+                channel.truncate(0);
+                channel.write(ByteBuffer.wrap(self.getBytes(StandardCharsets.UTF_8)), 0);
+            } catch (IOException e) {
+                // The lock works without the holder's name.
+                SafeFiles.throwUnlessOutOfSpace(e);
+            }
             return new DirectoryLock(directory, channel);
         } catch (IOException | RuntimeException e) {
             channel.close();
