@@ -901,7 +901,7 @@ components:
         stale:
           description: >-
             Present and true if no leader has confirmed the state in the last 10 s, or since the node attached. The
-            leader, the commit index and the followers are then the last known ones, and the quorum is an upper bound.
+            leader, term, commit index and followers are then the last known ones, and the quorum is an upper bound.
           type: boolean
         uninterpreted:
           description: The number of messages observed, if none of them revealed any Raft state.

@@ -112,8 +112,7 @@ final class ObservedGroup {
     @GuardedBy("this") private long electionTerm;
 
     /**
-     * A snapshot of the group's state. If the state is unknown, the term and the commit index are 0, and there are no
-     * followers.
+     * A snapshot of the group's state. If the state is unknown, the commit index is 0, and there are no followers.
      *
      * @param isKnown whether a leader or candidate has ever been observed
      * @param isStale whether the group is known, but no leader has confirmed its state recently
@@ -391,8 +390,8 @@ final class ObservedGroup {
         boolean isStale = isKnown && (state == State.UNKNOWN || !isLeaderConfirmed || now - leaderSeenAt > STALE);
         double silentSeconds = RaftStatus.seconds(Math.max(0, now - leaderSeenAt));
         if (state == State.UNKNOWN) {
-            return new View(
-                    id, state, isKnown, isStale, Optional.ofNullable(leader), false, silentSeconds, 0, 0, 0, List.of());
+            Optional<MemberId> last = Optional.ofNullable(leader);
+            return new View(id, state, isKnown, isStale, last, false, silentSeconds, leaderTerm, 0, 0, List.of());
         }
         List<Follower> shown = new ArrayList<>(followers.length);
         for (Progress follower : followers) {

@@ -13,8 +13,8 @@ import java.util.Optional;
  * {@code followers} describe group 0. See docs/reference/raft-status.md for the field definitions.
  *
  * @param time when the status was computed
- * @param stale true if no leader has confirmed the state of group 0 recently; otherwise absent. The leader, commit index
- *     and followers are then the last known ones, and the quorum is an upper bound
+ * @param stale true if no leader has confirmed the state of group 0 recently; otherwise absent. The leader, term,
+ *     commit index and followers are then the last known ones, and the quorum is an upper bound
  * @param uninterpreted the number of messages observed, if none of them revealed any Raft state
  * @param lastLeader the previous leader, while there is no current leader
  * @param silentSeconds the time since the last leader message, unless the state is {@code led}

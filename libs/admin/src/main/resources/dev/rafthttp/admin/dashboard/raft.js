@@ -49,7 +49,7 @@ function showFacts(cluster) {
   const staleness = !raft.stale ? "" : isCurrent ? `stale for ${span(raft.silentSeconds)}` : "stale";
   const state = raft.stale ? "stale" : "";
   showFact("leader", ...leaderFact(cluster, staleness));
-  showFact("term", state, known(raft.term, count), "");
+  showFact("term", state, known(raft.term, count), raft.term ? staleness : "");
   const progress = raft.commit ? staleness || perSecond(raft.commitsPerSecond, "entry", "entries") : "";
   showFact("commit", state, known(raft.commit, count), progress);
   showFact("quorum", ...quorumFact(raft, staleness));

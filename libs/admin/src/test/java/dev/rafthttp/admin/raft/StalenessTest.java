@@ -66,6 +66,7 @@ class StalenessTest extends ObserverFixture {
         assertThat(status.withoutNode()).containsExactly(B);
         assertThat(status.followers()).isEmpty();
         assertThat(status.commit()).isEmpty();
+        assertThat(status.term()).as("the last known term").contains(2L);
         assertThat(status.quorum()).contains(new Quorum(3, 2, 2, 0, true));
         assertThat(observer.totals().quorum()).isEqualTo(status.quorum());
     }
