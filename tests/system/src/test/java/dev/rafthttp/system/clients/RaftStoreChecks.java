@@ -14,7 +14,6 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -22,7 +21,6 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -97,19 +95,7 @@ abstract class RaftStoreChecks {
         catchUpBySnapshot();
         restartLeaderSidecar();
         addAndRemoveMember();
-        assertPrivate(members.get(0));
-    }
-
-    /** Stops a node, and checks the modes of its data directory, its log and its snapshots. */
-    private void assertPrivate(RaftMember member) throws IOException {
-        member.killNode();
-        try (Stream<Path> tree = Files.walk(directory.resolve(member.id()).resolve("data"))) {
-            for (Path path : tree.toList()) {
-                assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(path)))
-                        .as(path.toString())
-                        .isEqualTo(Files.isDirectory(path) ? "rwx------" : "rw-------");
-            }
-        }
+        PrivateDataIT.stopAndAssertPrivate(members.get(0), directory);
     }
 
     @Test
