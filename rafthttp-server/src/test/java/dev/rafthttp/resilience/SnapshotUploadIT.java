@@ -459,7 +459,8 @@ class SnapshotUploadIT {
 
     @Test
     void shouldBelieveOnlyPeerThatItDeclinesInlineData() {
-        assertThat(sendInline()).succeedsWithin(TIMEOUT).isEqualTo(false);
+        assertThat(sendInline()).succeedsWithin(TIMEOUT);
+        assertThat(followerRaft.processed()).containsExactly(message(1000));
 
         restartBothWithoutUploads();
 
@@ -469,10 +470,14 @@ class SnapshotUploadIT {
                 .withMessageContainingAll("404", "response is not from cluster cafe");
     }
 
-    private CompletionStage<Boolean> sendInline() {
+    private CompletionStage<Void> sendInline() {
         return Internals.of(leader)
                 .peers()
-                .sendSnapshot(Envelope.of(message(0)), SnapshotSource.of(file), true, () -> {});
+                .sendSnapshot(
+                        Envelope.of(message(0)),
+                        SnapshotSource.of(message(1000).getSnapshot().getData()),
+                        true,
+                        progress -> {});
     }
 
     @Test

@@ -6,9 +6,6 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.events.InternalEvent;
-import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.sidecar.events.NodeEvents;
 import dev.rafthttp.sidecar.peers.Peers;
@@ -82,13 +79,6 @@ final class NodeCallback implements RaftCallback, TransportListener {
     }
 
     @Override
-    public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
-        Link link = links.get(snapshot.peer());
-        String cause = link == null ? "the peer is no longer known" : link.lastSnapshotFailure;
-        node.get().snapshots.reported(snapshot, status == SnapshotStatus.FINISH ? "" : cause);
-    }
-
-    @Override
     public void reportRemoved(RemovedMemberException cause) {
         String description = events.removed(cause) + "; this sidecar rejects every node until it is restarted";
         // Ending the session calls the transport, which a non-blocking callback must not do.
@@ -101,10 +91,9 @@ final class NodeCallback implements RaftCallback, TransportListener {
     }
 
     /** Remembers the causes that the transport passes to its listeners, for the reports that follow without them. */
-    private final class Link implements InternalListener {
+    private final class Link implements PeerListener {
         private final MemberId peer;
         private final AtomicReference<Drop> lastDrop = new AtomicReference<>(OUTAGE);
-        private volatile String lastSnapshotFailure = "the transfer failed";
 
         Link(MemberId peer) {
             this.peer = peer;
@@ -120,13 +109,6 @@ final class NodeCallback implements RaftCallback, TransportListener {
                 events.active(peer, change.active());
             } else if (event instanceof PeerEvent.Dropped drop && drop.direction() == Direction.OUTBOUND) {
                 dropped(drop);
-            }
-        }
-
-        @Override
-        public void onEvent(InternalEvent event) {
-            if (event instanceof InternalEvent.SnapshotReported result) {
-                result.failure().ifPresent(cause -> lastSnapshotFailure = cause);
             }
         }
 

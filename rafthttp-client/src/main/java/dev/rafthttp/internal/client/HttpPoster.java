@@ -61,7 +61,7 @@ final class HttpPoster implements Poster {
                 })
                 // Jetty fires this event once it has a connection, just before the first write.
                 .onRequestBegin(request -> outcome.begun())
-                .onRequestContent((request, content) -> outcome.progressed())
+                .onRequestContent((request, content) -> outcome.progressed(content.remaining()))
                 .onResponseHeaders(response ->
                         ResponseErrors.closeUnlessSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204))
                 .body(RequestBodies.of(Protocol.PROTOBUF, body));

@@ -7,6 +7,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
+import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.PeerUnreachableException;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -63,14 +65,14 @@ public interface PeerControl {
     /**
      * Sends a snapshot like {@link RaftTransport#sendSnapshot(Envelope, SnapshotSource)}.
      *
-     * @param inline whether the data is the {@code snapshot.data} field, which the message omits. The peer's node must
-     *     then be a {@code SnapshotFileCallback} that accepts this
-     * @param onWaiting called when the peer's node holds the snapshot and has not responded yet. The data is not read
-     *     afterward. Must not block
-     * @return completes with false if the peer does not support inline snapshots, in which case nothing was sent,
-     *     counted or reported
+     * @param inline whether the data is the {@code snapshot.data} field, which the message omits. Unless the peer's
+     *     node is a {@code SnapshotFileCallback} that accepts this, the peer gets one message that contains the data
+     * @param onProgress called about once per second, after a retry, and when the peer's node begins to hold the
+     *     snapshot. The data is not read in that state. Must not block
+     * @return the outcome, with the cause of a failure
      */
-    CompletionStage<Boolean> sendSnapshot(Envelope snapshot, SnapshotSource data, boolean inline, Runnable onWaiting);
+    CompletionStage<Void> sendSnapshot(
+            Envelope snapshot, SnapshotSource data, boolean inline, Consumer<SnapshotProgress> onProgress);
 
     /** Returns why a snapshot should not be stored for a peer now: it is down, or had no space for the group's last. */
     Optional<PeerUnreachableException> snapshotRefusal(MemberId peer, long group);

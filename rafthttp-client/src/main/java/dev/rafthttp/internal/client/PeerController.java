@@ -5,6 +5,7 @@ import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.PeerUnreachableException;
@@ -17,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -46,9 +48,9 @@ public final class PeerController implements PeerControl {
     }
 
     @Override
-    public CompletionStage<Boolean> sendSnapshot(
-            Envelope snapshot, SnapshotSource data, boolean inline, Runnable onWaiting) {
-        return manager.sendSnapshot(snapshot, data, inline, onWaiting);
+    public CompletionStage<Void> sendSnapshot(
+            Envelope snapshot, SnapshotSource data, boolean inline, Consumer<SnapshotProgress> onProgress) {
+        return manager.sendSnapshot(snapshot, data, inline, onProgress);
     }
 
     @Override

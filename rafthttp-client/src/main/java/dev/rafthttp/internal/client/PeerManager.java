@@ -8,6 +8,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.RaftTransport;
+import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TlsStatus;
@@ -43,6 +44,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -166,10 +168,11 @@ public final class PeerManager {
     }
 
     public CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {
-        return sendSnapshot(snapshot, data, false, () -> {}).thenAccept(sent -> {});
+        return sendSnapshot(snapshot, data, false, progress -> {});
     }
 
-    CompletionStage<Boolean> sendSnapshot(Envelope snapshot, SnapshotSource data, boolean inline, Runnable onWaiting) {
+    CompletionStage<Void> sendSnapshot(
+            Envelope snapshot, SnapshotSource data, boolean inline, Consumer<SnapshotProgress> onProgress) {
         Message message = snapshot.message();
         if (message.getType() != MessageType.MsgSnap) {
             throw new IllegalArgumentException(
@@ -177,7 +180,11 @@ public final class PeerManager {
         }
         PeerConnections peer = peers.get(snapshot.peer());
         if (peer != null) {
-            return peer.snapshots().send(snapshot.group(), message, data, inline, onWaiting);
+            if (inline) {
+                // A group's message may need a stream.
+                peer.useForSending();
+            }
+            return peer.snapshots().send(snapshot.group(), message, data, inline, onProgress);
         }
         droppedForUnknown(snapshot);
         return SnapshotSender.unsent(

@@ -5,6 +5,7 @@ import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.internal.callback.GuardedSource;
 import dev.rafthttp.internal.error.PeerUnreachableException;
@@ -30,13 +31,15 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Sends snapshots and their data to one peer. Corresponds to etcd's {@code snapshotSender}. Each snapshot is queued,
- * then transferred as a resumable upload, or as a single post if the peer does not support uploads. After an upload, it
- * waits for the peer's node without occupying a transfer slot. Thread-safe.
+ * then transferred as a resumable upload. If the peer does not support that, separate data is sent in a single post, and
+ * inline data in its message. After an upload, the snapshot waits for the peer's node without occupying a transfer slot.
+ * Thread-safe.
  */
 public final class SnapshotSender {
 
@@ -77,8 +80,8 @@ public final class SnapshotSender {
     }
 
     /** Implements {@code PeerControl.sendSnapshot}. */
-    public CompletionStage<Boolean> send(
-            long group, Message message, SnapshotSource source, boolean inline, Runnable onWaiting) {
+    public CompletionStage<Void> send(
+            long group, Message message, SnapshotSource source, boolean inline, Consumer<SnapshotProgress> onProgress) {
         int ofGroup;
         int ofAll;
         synchronized (reserved) {
@@ -89,14 +92,14 @@ public final class SnapshotSender {
         Job job;
         try {
             job = new Job(
-                    message, source, inline, onWaiting, SnapshotDelivery.begin(peer, group, message, ofGroup, ofAll));
+                    message, source, inline, onProgress, SnapshotDelivery.begin(peer, group, message, ofGroup, ofAll));
         } catch (RaftTransportException e) {
             unreserve(group);
             // Closing the source may block, and a peer that is down must not block the caller.
             return peer.isClosed()
                     ? unsent(source, e)
                     : CompletableFuture.supplyAsync(
-                                    () -> SnapshotSender.<Boolean>unsent(source, e), environment.executor())
+                                    () -> SnapshotSender.<Void>unsent(source, e), environment.executor())
                             .thenCompose(failed -> failed);
         } catch (Throwable e) {
             unreserve(group);
@@ -149,7 +152,6 @@ public final class SnapshotSender {
             running.remove(job.group(), job);
             waiting.put(job.key, job);
         }
-        job.onWaiting.run();
         startNext();
     }
 
@@ -194,19 +196,24 @@ public final class SnapshotSender {
         private final SnapshotDelivery delivery;
         private final FileSnapshotStore.Key key;
         private final boolean inline;
-        private final Runnable onWaiting;
+        private final Consumer<SnapshotProgress> onProgress;
         private final @Nullable Incarnation addressee = peer.identity().incarnation();
-        private final CompletableFuture<Boolean> outcome = new CompletableFuture<>();
+        private final CompletableFuture<Void> outcome = new CompletableFuture<>();
 
         @GuardedBy("this") private @Nullable SnapshotTransfer transfer;
 
         @GuardedBy("this") private @Nullable RaftTransportException endCause;
 
-        Job(Message message, SnapshotSource source, boolean inline, Runnable onWaiting, SnapshotDelivery delivery) {
+        Job(
+                Message message,
+                SnapshotSource source,
+                boolean inline,
+                Consumer<SnapshotProgress> onProgress,
+                SnapshotDelivery delivery) {
             SnapshotMetadata metadata = message.getSnapshot().getMetadata();
             this.key = new FileSnapshotStore.Key(delivery.group(), metadata.getTerm(), metadata.getIndex());
             this.inline = inline;
-            this.onWaiting = onWaiting;
+            this.onProgress = onProgress;
             this.message = message;
             this.delivery = delivery;
             this.data = new SourceReader(
@@ -217,6 +224,7 @@ public final class SnapshotSender {
                                     + ": " + cause.getMessage(),
                             cause)));
             delivery.setDataBytes(data.size());
+            delivery.meter().observe(onProgress);
         }
 
         long group() {
@@ -232,7 +240,7 @@ public final class SnapshotSender {
             } else if (peer.dialect() == Dialect.PUSH) {
                 run(this::newUpload);
             } else if (inline) {
-                withdraw();
+                sendWhole();
             } else {
                 post();
             }
@@ -248,7 +256,7 @@ public final class SnapshotSender {
         /** Handles a peer or proxy that does not support uploads. */
         private void fallBack(RaftTransportException cause) {
             if (inline) {
-                withdraw();
+                sendWhole();
                 return;
             }
             String problem = "peer " + peer.id() + " does not support snapshot uploads (" + cause.getMessage() + ")";
@@ -262,9 +270,10 @@ public final class SnapshotSender {
             post();
         }
 
-        private void withdraw() {
+        private void sendWhole() {
             if (delivery.withdraw()) {
-                finish(() -> outcome.complete(false));
+                Envelope snapshot = new Envelope(peer.id(), group(), message);
+                run(() -> new WholeSnapshot(environment, peer, snapshot, data, onProgress));
             }
         }
 
@@ -289,7 +298,7 @@ public final class SnapshotSender {
                         .send()
                         .whenComplete((done, failure) -> finish(
                                 failure == null
-                                        ? () -> outcome.complete(true)
+                                        ? () -> outcome.complete(null)
                                         : () -> outcome.completeExceptionally(Failures.cause(failure))));
             } catch (RaftTransportException e) {
                 fail(e);

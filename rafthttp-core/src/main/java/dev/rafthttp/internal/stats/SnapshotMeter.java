@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Measures the progress of one snapshot transfer, and notifies listeners at most once per second. Thread-safe. */
@@ -31,6 +32,7 @@ public final class SnapshotMeter {
     private final Set<SnapshotMeter> meters;
     private final InternalListener events;
     private final long startNanos;
+    private volatile Consumer<SnapshotProgress> observer = progress -> {};
 
     @GuardedBy("this") private final Map<RetryReason, Integer> retries = new EnumMap<>(RetryReason.class);
 
@@ -80,6 +82,14 @@ public final class SnapshotMeter {
         meters.add(this);
     }
 
+    /**
+     * Passes the progress to the transfer's sender whenever the listeners get it, and at once when the state becomes
+     * {@link State#WAITING}.
+     */
+    public void observe(Consumer<SnapshotProgress> onProgress) {
+        observer = onProgress;
+    }
+
     /** Ends the transfer. {@code total} includes the bytes of both the message and the data. */
     public void end(boolean succeeded, long total) {
         events.onEvent(finish(succeeded, total));
@@ -109,6 +119,9 @@ public final class SnapshotMeter {
             }
             state = next;
         }
+        if (next == State.WAITING) {
+            observer.accept(progress());
+        }
         reportIfDue();
     }
 
@@ -134,7 +147,9 @@ public final class SnapshotMeter {
             retries.merge(reason, 1, Integer::sum);
             lastError = error;
         }
-        events.onEvent(new PeerEvent.SnapshotRetried(direction(), reason, progress()));
+        SnapshotProgress progress = progress();
+        observer.accept(progress);
+        events.onEvent(new PeerEvent.SnapshotRetried(direction(), reason, progress));
         reportIfDue();
     }
 
@@ -148,7 +163,9 @@ public final class SnapshotMeter {
             reportedNanos = now;
         }
         if (meters.contains(this)) {
-            events.onEvent(new InternalEvent.SnapshotProgressed(progress()));
+            SnapshotProgress progress = progress();
+            observer.accept(progress);
+            events.onEvent(new InternalEvent.SnapshotProgressed(progress));
         }
     }
 

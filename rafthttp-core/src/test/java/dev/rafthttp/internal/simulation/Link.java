@@ -86,8 +86,7 @@ final class Link implements PeerListener {
         offered(message);
         snapshotsInFlight++;
         return snapshots
-                .send(0, message, data, false, () -> {})
-                .thenAccept(sent -> {})
+                .send(0, message, data, false, progress -> {})
                 .whenComplete((done, failure) -> snapshotsInFlight--);
     }
 

@@ -148,13 +148,12 @@ class SnapshotUploadTest {
     }
 
     private CompletableFuture<Void> send(long index, SnapshotSource data) {
-        return sender.send(0, UploadFixture.message(index), data, false, () -> {})
-                .thenAccept(sent -> {})
+        return sender.send(0, UploadFixture.message(index), data, false, progress -> {})
                 .toCompletableFuture();
     }
 
-    private CompletableFuture<Boolean> sendInGroup(long group) {
-        return sender.send(group, UploadFixture.message(1), SnapshotSource.of(data(1, 100)), false, () -> {})
+    private CompletableFuture<Void> sendInGroup(long group) {
+        return sender.send(group, UploadFixture.message(1), SnapshotSource.of(data(1, 100)), false, progress -> {})
                 .toCompletableFuture();
     }
 
@@ -297,7 +296,7 @@ class SnapshotUploadTest {
         assertThat(receiver.received).hasSize(SnapshotDelivery.MAX_WAITS);
 
         receiver.accepted = RaftCallback.ACCEPTED;
-        CompletableFuture<Boolean> surplus = sendInGroup(1000);
+        CompletableFuture<Void> surplus = sendInGroup(1000);
         List<UploadResponse> responses = new ArrayList<>();
         receiver.uploads.handle(receiver.sender, new UploadRequest.Offer(1001, 0, 1, 1, 0, false), responses::add);
         receiver.pass(ofSeconds(2));
@@ -369,7 +368,7 @@ class SnapshotUploadTest {
     void shouldNotOfferSnapshotAgainWhileWaitingForIt() {
         CompletableFuture<Void> accepted = new CompletableFuture<>();
         receiver.accepted = accepted;
-        List<CompletableFuture<Boolean>> outcomes = List.of(sendInGroup(1), sendInGroup(1));
+        List<CompletableFuture<Void>> outcomes = List.of(sendInGroup(1), sendInGroup(1));
         receiver.pass(ofSeconds(5));
         assertThat(receiver.received).hasSize(1);
 
@@ -643,11 +642,11 @@ class SnapshotUploadTest {
         Peer healthy = receiver.newPeer();
 
         for (int i = 0; i < 20; i++) {
-            sender.send(i / 5, UploadFixture.message(1), SnapshotSource.of(ByteString.EMPTY), false, () -> {});
+            sender.send(i / 5, UploadFixture.message(1), SnapshotSource.of(ByteString.EMPTY), false, progress -> {});
         }
-        sender.send(9, UploadFixture.message(1), SnapshotSource.of(ByteString.EMPTY), false, () -> {});
+        sender.send(9, UploadFixture.message(1), SnapshotSource.of(ByteString.EMPTY), false, progress -> {});
         new SnapshotSender(receiver.environment, healthy, pacing, new Client())
-                .send(0, UploadFixture.message(1), SnapshotSource.of(ByteString.EMPTY), false, () -> {});
+                .send(0, UploadFixture.message(1), SnapshotSource.of(ByteString.EMPTY), false, progress -> {});
         receiver.pass(ofSeconds(1));
 
         assertThat(peer.status().snapshots())
@@ -804,8 +803,8 @@ class SnapshotUploadTest {
     @CsvSource({"0, 1", "7, 0"})
     void shouldLogOnlyUngroupedSnapshotsAtInfoLevel(long group, int lines) {
         try (LogLines log = LogLines.named("dev.rafthttp.internal.snapshot")) {
-            CompletionStage<Boolean> outcome =
-                    sender.send(group, UploadFixture.message(1), SnapshotSource.of(data(1, 100)), false, () -> {});
+            CompletionStage<Void> outcome = sender.send(
+                    group, UploadFixture.message(1), SnapshotSource.of(data(1, 100)), false, progress -> {});
             receiver.pass(ofSeconds(1));
 
             assertThat(outcome).isCompleted();

@@ -2,7 +2,6 @@ package dev.rafthttp.sidecar.events;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.gson.JsonObject;
-import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotProgress;
@@ -18,11 +17,9 @@ import dev.rafthttp.sidecar.peers.MemberNames;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
-import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -39,9 +36,6 @@ public final class SnapshotEvents implements TransportListener {
     private final EventLog.Buffer running;
     private final EventLog.Buffer ended;
 
-    /** Outgoing snapshots, in send order. */
-    private final Collection<Sending> sending = new ConcurrentLinkedQueue<>();
-
     public SnapshotEvents(EventLog log, MemberNames names, SendFailures failures) {
         this.names = names;
         this.failures = failures;
@@ -53,32 +47,20 @@ public final class SnapshotEvents implements TransportListener {
     public PeerListener forPeer(MemberId peer) {
         return new InternalListener() {
             @Override
-            public void onEvent(InternalEvent event) {
-                if (event instanceof InternalEvent.SnapshotProgressed snapshot) {
-                    publish(peer, snapshot.progress());
-                }
-            }
+            public void onEvent(PeerEvent event) {}
 
             @Override
-            public void onEvent(PeerEvent event) {
-                if (event instanceof PeerEvent.SnapshotRetried retry && retry.direction() == Direction.OUTBOUND) {
-                    // Publish immediately, so that the final event includes all retries.
-                    publish(peer, retry.progress());
+            public void onEvent(InternalEvent event) {
+                if (event instanceof InternalEvent.SnapshotProgressed snapshot
+                        && !snapshot.progress().outbound()) {
+                    SnapshotProgress progress = snapshot.progress();
+                    running.add(
+                            "snapshot-receiving",
+                            peer + MessageText.ofGroup(progress.group()),
+                            running(id(peer, progress), peer, progress, progress.totalBytes()));
                 }
             }
         };
-    }
-
-    private void publish(MemberId peer, SnapshotProgress progress) {
-        String id = id(peer, progress);
-        if (progress.outbound()) {
-            sending.stream().filter(each -> each.id.equals(id)).findFirst().ifPresent(each -> each.update(progress));
-        } else {
-            running.add(
-                    "snapshot-receiving",
-                    peer + MessageText.ofGroup(progress.group()),
-                    running(id, peer, progress, progress.totalBytes()));
-        }
     }
 
     /** Returns PEER-TERM-INDEX, or PEER-GROUP-TERM-INDEX in a group. */
@@ -139,7 +121,6 @@ public final class SnapshotEvents implements TransportListener {
                 Optional.empty());
         Sending started = new Sending(snapshot, queued);
         started.update(queued);
-        sending.add(started);
         return started;
     }
 
@@ -170,7 +151,8 @@ public final class SnapshotEvents implements TransportListener {
             last = queued;
         }
 
-        private synchronized void update(SnapshotProgress progress) {
+        /** Publishes the progress that the transport reports. */
+        public synchronized void update(SnapshotProgress progress) {
             if (!isDone) {
                 last = progress;
                 JsonObject data = running(id, peer, progress, total);
@@ -191,7 +173,6 @@ public final class SnapshotEvents implements TransportListener {
          */
         public synchronized void end(String error) {
             isDone = true;
-            sending.remove(this);
             long group = snapshot.group();
             String what = "snapshot to peer " + names.displayName(peer) + MessageText.ofGroup(group);
             JsonObject data = counts(id, peer, last, total);

@@ -1,10 +1,9 @@
 package dev.rafthttp.sidecar.session;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.json.RoutedMessage;
@@ -16,10 +15,7 @@ import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.SnapshotRejectedException;
 import dev.rafthttp.internal.snapshot.StagedSnapshot;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
-import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.LimitedExecutor;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.session.FromNode;
 import dev.rafthttp.session.Ready;
 import dev.rafthttp.session.Result;
@@ -27,18 +23,14 @@ import dev.rafthttp.session.SendSnapshot;
 import dev.rafthttp.session.ToNode;
 import dev.rafthttp.session.Waiting;
 import dev.rafthttp.sidecar.events.SnapshotEvents;
-import dev.rafthttp.spi.FileSnapshotStore;
-import java.io.EOFException;
 import java.io.IOException;
 import java.net.ProtocolException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -61,9 +53,6 @@ public final class OutgoingSnapshots {
     private final SnapshotEvents events;
     private final Executor disk;
 
-    /** Loads one snapshot at a time into memory, for peers that accept it only as one message. */
-    private final Executor loader;
-
     /** Holds each MsgSnap until its connection closes. The transport charges for it only after the data is stored. */
     private final Quota messages = new Quota(
             MemoryBudget.ofProcess(),
@@ -84,7 +73,6 @@ public final class OutgoingSnapshots {
         this.directory = directory;
         this.events = events;
         this.disk = threads.disk();
-        this.loader = new LimitedExecutor(threads.pool(), 1);
     }
 
     /** Starts a transfer on the connection's reading thread. Blocks. */
@@ -137,47 +125,13 @@ public final class OutgoingSnapshots {
         return transfers.size();
     }
 
-    /**
-     * Handles the transport's report about a snapshot. It completes a transfer that was sent as one message, which has
-     * no stage of its own.
-     *
-     * @param error the cause of the failure, or the empty string
-     */
-    public void reported(Envelope snapshot, String error) {
-        awaiting(snapshot).ifPresent(transfer -> transfer.complete(error));
-    }
-
-    private synchronized Optional<Transfer> awaiting(Envelope snapshot) {
-        return transfers.stream()
-                .filter(transfer -> transfer.snapshot.peer().equals(snapshot.peer())
-                        && FileSnapshotStore.Key.of(transfer.snapshot).equals(FileSnapshotStore.Key.of(snapshot))
-                        && transfer.awaitsReport.compareAndSet(true, false))
-                .findFirst();
-    }
-
-    /** Reads data into memory, in pieces because the JDK caches a direct buffer as large as a thread's largest read. */
-    private static ByteString readAll(SnapshotSource data) throws IOException {
-        ByteBuffer all = ByteBuffer.allocate(Math.toIntExact(data.size()));
-        long position = 0;
-        for (ByteBuffer piece : Buffers.split(all)) {
-            while (piece.hasRemaining()) {
-                int count = data.read(position, piece);
-                if (count < 0) {
-                    throw new EOFException("the file has " + position + " of " + data.size() + " bytes");
-                }
-                position += count;
-            }
-        }
-        return UnsafeByteOperations.unsafeWrap(all.array());
-    }
-
     private final class Transfer implements NodeConnection.Exchange {
         private final SendSnapshot request;
         private final RoutedMessage routed;
         private final Envelope snapshot;
         private final NodeConnection connection;
         private final SnapshotEvents.Sending progress;
-        private final AtomicBoolean awaitsReport = new AtomicBoolean();
+        private final AtomicBoolean isWaiting = new AtomicBoolean();
         private final Queue<ToNode> unwritten = new ConcurrentLinkedQueue<>();
         private final AtomicBoolean isComplete = new AtomicBoolean();
         private final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -277,43 +231,18 @@ public final class OutgoingSnapshots {
                 return;
             }
             progress.setTotal(data.size());
-            CompletionStage<Boolean> uploaded = transport
+            transport
                     .peers()
-                    .sendSnapshot(snapshot, data, request.getInline(), () -> {
-                        // The data is no longer needed, and a slow node must not use up the space of other groups.
-                        disk.execute(staged::discard);
-                        report(ToNode.newBuilder().setWaiting(Waiting.getDefaultInstance()));
-                    });
-            uploaded.whenComplete((isSupported, failure) -> {
-                if (failure != null) {
-                    complete(Failures.brief(failure));
-                } else if (isSupported) {
-                    complete("");
-                } else {
-                    loader.execute(() -> sendAsMessage(data));
-                }
-            });
+                    .sendSnapshot(snapshot, data, request.getInline(), now -> onProgress(staged, now))
+                    .whenComplete((done, failure) -> complete(failure == null ? "" : Failures.brief(failure)));
         }
 
-        /** Puts the data back into the message, for a peer that is not a sidecar. */
-        private void sendAsMessage(SnapshotSource data) {
-            long bytes = data.size() + snapshot.message().getSerializedSize();
-            if (bytes > outgoing.maxMessageBytes()) {
-                complete("MsgSnap of " + bytes + " bytes exceeds the limit of " + outgoing.maxMessageBytes()
-                        + " bytes for a peer that is not a sidecar; send the data separately");
-                return;
-            }
-            Message.Builder message = snapshot.message().toBuilder();
-            try {
-                if (data.size() > 0) {
-                    message.getSnapshotBuilder().setData(readAll(data));
-                }
-            } catch (IOException e) {
-                complete("cannot read the snapshot from --snapshot-dir: " + Failures.brief(e));
-            }
-            if (!isComplete.get()) {
-                awaitsReport.set(true);
-                transport.send(new Envelope(snapshot.peer(), snapshot.group(), message.build()));
+        private void onProgress(StagedSnapshot staged, SnapshotProgress now) {
+            progress.update(now);
+            if (now.state() == SnapshotProgress.State.WAITING && isWaiting.compareAndSet(false, true)) {
+                // The data is no longer needed, and a slow node must not use up the space of other groups.
+                disk.execute(staged::discard);
+                report(ToNode.newBuilder().setWaiting(Waiting.getDefaultInstance()));
             }
         }
 

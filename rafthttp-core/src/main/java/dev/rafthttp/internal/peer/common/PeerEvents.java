@@ -7,6 +7,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.events.Listeners;
@@ -15,11 +16,16 @@ import dev.rafthttp.internal.health.PeerLog;
 import dev.rafthttp.internal.health.RaftReports;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Scheduler;
+import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.slf4j.event.Level;
 
@@ -41,6 +47,9 @@ public final class PeerEvents {
 
     /** The consumers that do not contribute to the status. */
     private final List<InternalListener> observers;
+
+    /** Keyed by identity, because Raft may send an equal snapshot again while the first is still queued. */
+    private final Map<Envelope, SnapshotResult> snapshots = Collections.synchronizedMap(new IdentityHashMap<>(1));
 
     /** Lets the consumers emit events. */
     private final InternalListener emitter = new InternalListener() {
@@ -74,7 +83,35 @@ public final class PeerEvents {
         this.health = new PeerHealth(config, dialed, scheduler, stats::received, this::emit);
         PeerLog log = new PeerLog(local, peer, health, scheduler, outageLevel);
         this.listeners = listeners.forPeer(peer);
-        this.observers = List.of(log, this.listeners, reports.forPeer(peer, health, emitter));
+        this.observers = List.of(log, this.listeners, reports.forPeer(peer, health, emitter), new Results());
+    }
+
+    /** Attaches a result to a MsgSnap that is about to be queued. */
+    public void track(Envelope snapshot, SnapshotResult result) {
+        snapshots.put(snapshot, result);
+    }
+
+    /** Returns the result that is {@linkplain #track attached} to a MsgSnap, until its outcome is reported. */
+    public Optional<SnapshotResult> resultOf(Envelope snapshot) {
+        return Optional.ofNullable(snapshots.get(snapshot));
+    }
+
+    /** Completes the tracked results. */
+    private final class Results implements InternalListener {
+        @Override
+        public void onEvent(PeerEvent event) {}
+
+        @Override
+        public void onEvent(InternalEvent event) {
+            if (event instanceof InternalEvent.SnapshotReported report) {
+                SnapshotResult result = snapshots.remove(report.snapshot());
+                if (result != null) {
+                    Stages.complete(
+                            result.outcome(),
+                            report.failure().map(PeerUnreachableException::new).orElse(null));
+                }
+            }
+        }
     }
 
     public void emit(PeerEvent event) {

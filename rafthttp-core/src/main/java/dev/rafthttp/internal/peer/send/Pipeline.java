@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.peer.send;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -14,6 +15,7 @@ import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
+import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.Invariants;
@@ -21,10 +23,13 @@ import dev.rafthttp.internal.util.IoThread;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.raftpb.SnapshotMetadata;
 import java.net.URI;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -137,6 +142,23 @@ public final class Pipeline {
         }
     }
 
+    /** Lists a posted MsgSnap in the peer's status, and lets its sender follow and cancel the post. */
+    private SnapshotMeter trackSnapshot(Envelope snapshot, CompletableFuture<Throwable> aborted) {
+        SnapshotMetadata metadata = snapshot.message().getSnapshot().getMetadata();
+        SnapshotMeter meter = events.stats()
+                .newSnapshotMeter(Direction.OUTBOUND, snapshot.group(), metadata.getTerm(), metadata.getIndex());
+        meter.setTotal(snapshot.message().getSerializedSize());
+        meter.resumed(0);
+        events.resultOf(snapshot).ifPresent(result -> {
+            meter.observe(result.onProgress());
+            result.outcome().exceptionally(cause -> {
+                aborted.complete(cause);
+                return null;
+            });
+        });
+        return meter;
+    }
+
     /** A post in flight. Only its first outcome is recorded. */
     private final class Post implements Poster.Outcome {
 
@@ -147,6 +169,10 @@ public final class Pipeline {
         private final URI url;
         private final CompletableFuture<Throwable> aborted;
         private final PendingEvents pending = new PendingEvents(events);
+
+        /** Null unless the message is a MsgSnap. */
+        private final @Nullable SnapshotMeter meter;
+
         private boolean begun;
         private boolean ended;
 
@@ -157,6 +183,7 @@ public final class Pipeline {
             this.isBulk = QueuedMessage.isBulk(envelope);
             this.url = url;
             this.aborted = aborted;
+            this.meter = message.getType() == MessageType.MsgSnap ? trackSnapshot(envelope, aborted) : null;
         }
 
         @Override
@@ -165,8 +192,11 @@ public final class Pipeline {
         }
 
         @Override
-        public void progressed() {
+        public void progressed(int bytes) {
             queue.recordProgress();
+            if (meter != null) {
+                meter.add(bytes);
+            }
         }
 
         @Override
@@ -215,7 +245,9 @@ public final class Pipeline {
             mailbox.execute(() -> {
                 if (!ended) {
                     ended = true;
-
+                    if (meter != null) {
+                        meter.withdraw();
+                    }
                     dequeued.release();
                     bulkInFlight -= isBulk ? 1 : 0;
                     assert bulkInFlight >= 0 && bulkInFlight < inFlight.get()

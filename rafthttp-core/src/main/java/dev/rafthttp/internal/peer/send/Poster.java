@@ -26,7 +26,7 @@ public interface Poster {
         default void abortable(Consumer<Throwable> abort) {}
 
         /** Called when part of the body has been written. */
-        default void progressed() {}
+        default void progressed(int bytes) {}
 
         /** Called when the peer's Raft node has accepted the message. */
         void delivered();
