@@ -29,7 +29,7 @@ public interface RaftTransport extends AutoCloseable {
      * Sends a message without blocking or throwing. A message that cannot be queued is dropped. The drop is reported
      * through {@link RaftCallback#reportDropped} if the message belongs to a group and there is no outage, and
      * otherwise through {@link RaftCallback#reportUnreachable}. The result of a MsgSnap is reported through {@link
-     * RaftCallback#reportSnapshot}.
+     * RaftCallback#reportSnapshot}. It is subject to the snapshot rate limit, unless it belongs to a group.
      *
      * <p>Each message arrives unchanged and at most once. Messages from one thread to one peer and group arrive in
      * order if they have the same priority (urgent or bulk) and use the same {@link Lane}. Groups are not ordered

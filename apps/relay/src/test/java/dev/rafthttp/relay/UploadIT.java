@@ -98,6 +98,14 @@ class UploadIT {
     void startMemberA() throws IOException {
         HttpServer member = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         member.createContext("/raft/snapshot", this::handleSnapshot);
+        member.createContext("/raft", exchange -> {
+            if (exchange.getRequestURI().getPath().equals("/raft")) {
+                handleSnapshot(exchange);
+            } else {
+                exchange.sendResponseHeaders(404, -1);
+                exchange.close();
+            }
+        });
         member.start();
         running.add(() -> member.stop(0));
         targetOfA = URI.create("http://127.0.0.1:" + member.getAddress().getPort());
@@ -278,8 +286,12 @@ class UploadIT {
     }
 
     private void setRate(int bytesPerSecond) {
+        setRate(besideB, bytesPerSecond);
+    }
+
+    private static void setRate(RelayOptions relay, int bytesPerSecond) {
         String rate = "{\"bytesPerSecond\":" + bytesPerSecond + "}";
-        try (RawConnection api = RawConnection.to(besideB.api().listen())) {
+        try (RawConnection api = RawConnection.to(relay.api().listen())) {
             api.send("PUT /v1/snapshot-rate HTTP/1.0\nContent-Type: application/json\nContent-Length: " + rate.length()
                     + "\n\n" + rate);
             assertThat(api.headers()).contains(" 200 ");
@@ -456,6 +468,27 @@ class UploadIT {
                             .rest())
                     .contains("error sender not found");
         }
+    }
+
+    /** The message would take minutes at the limit. */
+    @Test
+    void shouldLimitPostedMsgSnapOnlyOnUplink() {
+        start(besideA);
+        start(besideB);
+        setRate(besideA, 32 << 10);
+        setRate(besideB, 32 << 10);
+        Message.Builder message = MESSAGE.toBuilder();
+        message.getSnapshotBuilder().setData(ByteString.copyFrom(BODY).concat(ByteString.copyFrom(BODY)));
+        byte[] body = message.build().toByteArray();
+
+        try (RawConnection b = RawConnection.to(frontendOfA)) {
+            b.send(Relays.headersOfB("POST /raft", body.length)).send(body);
+            await().during(Duration.ofSeconds(2)).until(posted::isEmpty);
+            setRate(besideB, 0);
+
+            assertThat(b.headers()).contains(" 204 ");
+        }
+        assertThat(posted).containsExactly(body);
     }
 
     @Test

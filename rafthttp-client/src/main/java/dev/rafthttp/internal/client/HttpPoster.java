@@ -7,6 +7,8 @@ import dev.rafthttp.internal.peer.common.Incarnation;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.send.Poster;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.snapshot.Pacer;
+import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -20,11 +22,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.eclipse.jetty.client.BufferingResponseListener;
 import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.Result;
 import org.eclipse.jetty.http.HttpStatus;
 
-/** Posts messages to one peer's {@code /raft} endpoint. */
+/** Posts messages to one peer's {@code /raft} endpoint. A MsgSnap is written within the snapshot rate limit. */
 final class HttpPoster implements Poster {
 
     private static final int MAX_RESPONSE_BYTES = 64 << 10;
@@ -32,13 +35,20 @@ final class HttpPoster implements Poster {
     private final PeerEnvironment environment;
     private final HttpClient http;
     private final RequestHeaders headers;
+    private final SnapshotRateLimiter snapshotRate;
     private final Supplier<Peer> peerSupplier;
 
     /** @param peerSupplier supplies the peer, which is created after its poster */
-    HttpPoster(PeerEnvironment environment, HttpClient http, RequestHeaders headers, Supplier<Peer> peerSupplier) {
+    HttpPoster(
+            PeerEnvironment environment,
+            HttpClient http,
+            RequestHeaders headers,
+            SnapshotRateLimiter snapshotRate,
+            Supplier<Peer> peerSupplier) {
         this.environment = environment;
         this.http = http;
         this.headers = headers;
+        this.snapshotRate = snapshotRate;
         this.peerSupplier = peerSupplier;
     }
 
@@ -49,27 +59,33 @@ final class HttpPoster implements Poster {
             outcome.failed(new PeerUnreachableException("transport is not running"));
             return;
         }
-        List<ByteBuffer> body = List.of(ByteBuffer.wrap(message.toByteArray()));
+        ByteBuffer encoded = ByteBuffer.wrap(message.toByteArray());
         AbortableRequest post = new AbortableRequest(http.newRequest(base));
         outcome.abortable(post::abort);
         headers.preparePost(post.request(), peer)
                 .path(Protocol.PIPELINE_PATH)
                 .headers(fields -> {
                     if (peer.dialect() == Dialect.PUSH) {
-                        fields.put(UploadHeaders.CONTENT_DIGEST, UploadHeaders.crc32c(body));
+                        fields.put(UploadHeaders.CONTENT_DIGEST, UploadHeaders.crc32c(List.of(encoded)));
                     }
                 })
                 // Jetty fires this event once it has a connection, just before the first write.
                 .onRequestBegin(request -> outcome.begun())
                 .onRequestContent((request, content) -> outcome.progressed(content.remaining()))
                 .onResponseHeaders(response ->
-                        ResponseErrors.closeUnlessSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204))
-                .body(RequestBodies.of(Protocol.PROTOBUF, body));
+                        ResponseErrors.closeUnlessSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204));
         // The read timeout corresponds to etcd's ConnReadTimeout.
         long readNanos = environment.config().timers().readTimeout().toNanos();
-        // The kernel buffers megabytes, so on a slow link a MsgSnap is still in transit long after its last write.
-        BooleanSupplier mayBeInTransit = message.getType() == MessageType.MsgSnap ? staysAlive(peer) : () -> false;
-        PostDeadline.start(environment, post, peer.health().detector().closeNanos(readNanos), mayBeInTransit);
+        long silenceNanos = peer.health().detector().closeNanos(readNanos);
+        if (message.getType() == MessageType.MsgSnap) {
+            Pacer pacer = new Pacer(environment.scheduler(), snapshotRate);
+            setPacedBody(post, encoded, pacer, outcome);
+            // The kernel buffers megabytes, so on a slow link a MsgSnap is still in transit long after its last write.
+            PostDeadline.start(environment, post, silenceNanos, staysAlive(peer), pacer::nanosSinceWait);
+        } else {
+            post.request().body(RequestBodies.of(Protocol.PROTOBUF, List.of(encoded)));
+            PostDeadline.start(environment, post, silenceNanos, () -> false, () -> Long.MAX_VALUE);
+        }
         post.send(new BufferingResponseListener(MAX_RESPONSE_BYTES) {
             @Override
             public void onComplete(Result result) {
@@ -85,6 +101,23 @@ final class HttpPoster implements Poster {
                     outcome.rejected(ResponseErrors.ofPost(
                             headers.cluster(), peer.id(), base, response, getContentAsString(StandardCharsets.UTF_8)));
                 }
+            }
+        });
+    }
+
+    /** A paced body may take hours, so it ends early if the peer rejects it or is removed. */
+    private void setPacedBody(AbortableRequest post, ByteBuffer message, Pacer pacer, Outcome outcome) {
+        Peer peer = peerSupplier.get();
+        Request.Content body = PacedBody.of(message, pacer, environment.executor(), waitNanos -> {
+            outcome.paused(waitNanos);
+            if (peer.isClosed()) {
+                post.abort(new PeerUnreachableException("peer " + peer.id() + " has been removed or closed"));
+            }
+        });
+        post.request().body(body).onResponseSuccess(response -> {
+            if (!ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204)) {
+                // Jetty would send the rest of the body before it completes the exchange.
+                post.abort(new PeerUnreachableException("MsgSnap rejected"));
             }
         });
     }

@@ -73,7 +73,8 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
                 environment,
                 request,
                 environment.config().timers().snapshotTimeout().toNanos(),
-                () -> false);
+                () -> false,
+                writer::idleNanos);
         request.send(this);
         writer.writeTo(body);
         return outcome;

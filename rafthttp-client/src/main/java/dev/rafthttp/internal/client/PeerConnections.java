@@ -65,7 +65,7 @@ final class PeerConnections {
         this.http = http;
         source = new SourceAddress(id);
         wrongAddresses = new WrongAddresses(environment.scheduler());
-        poster = new HttpPoster(environment, http, headers, this::peer);
+        poster = new HttpPoster(environment, http, headers, snapshotRateLimiter, this::peer);
 
         peer = new Peer(environment, id, urls, dialect, remote, poster);
         dialers = peer.newDialers(new HttpConnector(environment, http, headers, peer));

@@ -8,6 +8,7 @@ import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.IdleTimeout;
@@ -27,17 +28,23 @@ final class PostDeadline {
     private final AbortableRequest post;
     private final long silenceNanos;
     private final BooleanSupplier mayBeInTransit;
+    private final LongSupplier maxIdleNanos;
 
     /** Null once the post has completed. */
     @GuardedBy("this") private @Nullable Cancellable timer = Cancellable.NONE;
 
     private PostDeadline(
-            PeerEnvironment environment, AbortableRequest post, long silenceNanos, BooleanSupplier mayBeInTransit) {
+            PeerEnvironment environment,
+            AbortableRequest post,
+            long silenceNanos,
+            BooleanSupplier mayBeInTransit,
+            LongSupplier maxIdleNanos) {
         this.scheduler = environment.scheduler();
         this.timers = environment.config().timers();
         this.post = post;
         this.silenceNanos = silenceNanos;
         this.mayBeInTransit = mayBeInTransit;
+        this.maxIdleNanos = maxIdleNanos;
     }
 
     /**
@@ -45,10 +52,15 @@ final class PostDeadline {
      *
      * @param silenceNanos how long its connection may neither read nor write
      * @param mayBeInTransit while it holds, the silence may last up to the snapshot timeout
+     * @param maxIdleNanos how much of the current silence counts, which excludes a wait for the snapshot rate limit
      */
     static void start(
-            PeerEnvironment environment, AbortableRequest post, long silenceNanos, BooleanSupplier mayBeInTransit) {
-        PostDeadline deadline = new PostDeadline(environment, post, silenceNanos, mayBeInTransit);
+            PeerEnvironment environment,
+            AbortableRequest post,
+            long silenceNanos,
+            BooleanSupplier mayBeInTransit,
+            LongSupplier maxIdleNanos) {
+        PostDeadline deadline = new PostDeadline(environment, post, silenceNanos, mayBeInTransit, maxIdleNanos);
         post.request()
                 .idleTimeout(0, TimeUnit.MILLISECONDS)
                 .onRequestBegin(connected -> deadline.schedule(deadline::checkSilence, silenceNanos))
@@ -80,7 +92,8 @@ final class PostDeadline {
         while (socket instanceof EndPoint.Wrapper tls) {
             socket = tls.unwrap();
         }
-        long idleNanos = TimeUnit.MILLISECONDS.toNanos(((IdleTimeout) socket).getIdleFor());
+        long idleNanos =
+                Math.min(TimeUnit.MILLISECONDS.toNanos(((IdleTimeout) socket).getIdleFor()), maxIdleNanos.getAsLong());
         long limitNanos = mayBeInTransit.getAsBoolean()
                 ? Math.max(silenceNanos, timers.snapshotTimeout().toNanos())
                 : silenceNanos;

@@ -51,6 +51,8 @@ class PostDeadlineTest {
         }
     }));
 
+    private volatile long maxIdleNanos = Long.MAX_VALUE;
+
     /** Can close without notifying its request, which has the effect of Jetty's race after a TLS handshake. */
     private final class LosingEndPoint extends SocketChannelEndPoint {
         LosingEndPoint(SocketChannel channel, ManagedSelector selector, SelectionKey key) {
@@ -124,6 +126,23 @@ class PostDeadlineTest {
         assertFailedOnce("no progress for 50 ms");
     }
 
+    @Test
+    void shouldNotCountWaitForRateLimitAsSilence() throws Exception {
+        losesWrites = true;
+        maxIdleNanos = -1;
+        post(Duration.ofMillis(1));
+        await().until(lostWrite::isDone);
+
+        await().during(Duration.ofMillis(200)).until(() -> {
+            scheduler.advance(Duration.ofMillis(50));
+            return results.isEmpty();
+        });
+        maxIdleNanos = Long.MAX_VALUE;
+        scheduler.advance(Duration.ofMillis(50));
+
+        assertFailedOnce("no progress for 1 ms");
+    }
+
     /** The socket's clock is real, so it has been active recently whenever the virtual timer fires. */
     @Test
     void shouldOutlastTimeoutsWhileConnectionIsActive() throws Exception {
@@ -149,7 +168,8 @@ class PostDeadlineTest {
                 fixture.environment(config -> config.dialTimeout(Duration.ofSeconds(1))),
                 post,
                 silence.toNanos(),
-                () -> false);
+                () -> false,
+                () -> maxIdleNanos);
         post.send(results::add);
     }
 

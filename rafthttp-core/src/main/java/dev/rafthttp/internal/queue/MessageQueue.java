@@ -70,6 +70,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     @GuardedBy("this") private int pausedSources;
 
     private volatile long progressNanos;
+    private volatile long pauseEndNanos;
 
     @GuardedBy("this") private long resets;
 
@@ -92,6 +93,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         this.clock = clock;
         this.onDrop = onDrop;
         this.queue = new FairQueue(clock);
+        this.pauseEndNanos = clock.getAsLong();
     }
 
     /** Adds a message. Returns false if the message was dropped, in which case the drop has already been reported. */
@@ -318,6 +320,11 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         progressNanos = clock.getAsLong();
     }
 
+    /** Records that the consumer deliberately waits for this long, which is not a stall. */
+    public void recordPause(long nanos) {
+        pauseEndNanos = clock.getAsLong() + nanos;
+    }
+
     @Override
     public synchronized Usage usage() {
         long kept = losslessBytes + Math.min(queue.urgentBytes(), budget.urgentBytesPerQueue());
@@ -326,7 +333,8 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         for (Dequeued dequeued : inFlight) {
             inFlightBytes += dequeued.abort == null ? 0 : dequeued.bytes;
         }
-        long idleNanos = clock.getAsLong() - progressNanos;
+        long now = clock.getAsLong();
+        long idleNanos = Math.min(now - progressNanos, now - pauseEndNanos);
         long stalledMillis = idleNanos > STALL_NANOS ? TimeUnit.NANOSECONDS.toMillis(idleNanos) : 0;
         return queuedBytes == 0 && inFlightBytes == 0
                 ? Usage.NONE

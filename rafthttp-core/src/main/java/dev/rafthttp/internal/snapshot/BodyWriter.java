@@ -22,7 +22,7 @@ public final class BodyWriter {
     }
 
     private final Scheduler scheduler;
-    private final SnapshotRateLimiter rate;
+    private final Pacer pacer;
     private final SnapshotDelivery delivery;
     private final SnapshotContent content;
     private final long from;
@@ -49,13 +49,16 @@ public final class BodyWriter {
             long to,
             @Nullable PartEncoder encoder) {
         this.scheduler = scheduler;
-        this.rate = rate;
+        this.pacer = new Pacer(scheduler, rate);
         this.delivery = delivery;
         this.content = content;
         this.from = from;
         this.to = to;
         this.encoder = encoder;
-        buffer = ByteBuffer.allocate(rate.pieceBytes((int) Math.min(BUFFER_BYTES, to - from)));
+        int bytes = (int) Math.min(BUFFER_BYTES, to - from);
+        // The receiver stores only whole blocks, so they are small at a low rate. etcd's request has no blocks, and may
+        // outlast the limit.
+        buffer = ByteBuffer.allocate(encoder == null ? bytes : rate.pieceBytes(bytes));
         position = from;
         lastWriteNanos = scheduler.nanoTime();
     }
@@ -70,8 +73,9 @@ public final class BodyWriter {
         return position;
     }
 
-    long lastWriteNanos() {
-        return lastWriteNanos;
+    /** Returns the time since the last write, excluding a wait for the rate limit. Negative during such a wait. */
+    public long idleNanos() {
+        return Math.min(scheduler.nanoTime() - lastWriteNanos, pacer.nanosSinceWait());
     }
 
     /** Writes the rest of the body, without blocking. A read failure ends the transfer. */
@@ -82,13 +86,7 @@ public final class BodyWriter {
                 ByteBuffer bytes = content.read(position, to, buffer).duplicate();
                 unwritten = encoder == null ? bytes : encoder.encode(bytes);
             }
-            SnapshotRateLimiter.Permit permit = rate.reserve(unwritten.remaining());
-            Runnable write = () -> execute(() -> write(sink, permit.bytes()));
-            if (permit.delayNanos() == 0) {
-                write.run();
-            } else {
-                scheduler.schedule(write, permit.delayNanos());
-            }
+            pacer.next(unwritten.remaining(), bytes -> execute(() -> write(sink, bytes)));
         });
     }
 

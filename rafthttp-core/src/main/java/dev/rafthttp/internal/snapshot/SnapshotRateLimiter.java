@@ -19,11 +19,14 @@ public final class SnapshotRateLimiter {
     /** Pieces are small, because each one is sent at full link speed and can delay heartbeats on the same link. */
     private static final int PIECES_PER_SECOND = 20;
 
-    /**
-     * Beyond this delay, pieces shrink in proportion, so that hundreds of transfers each get their turn in time. WIRE:
-     * etcd aborts a request whose body stalls for 5 s.
-     */
+    /** Beyond this delay, pieces shrink in proportion, so that hundreds of transfers each get their turn in time. */
     private static final long LONG_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    /**
+     * A transfer whose turn would come later sends one byte after this delay. WIRE: etcd aborts a request whose body
+     * stalls for 5 s.
+     */
+    private static final long MAX_DELAY_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private final Clock clock;
 
@@ -73,8 +76,9 @@ public final class SnapshotRateLimiter {
         long now = clock.nanoTime();
         long delay = Math.max(usedUntilNanos - now, -BURST_NANOS);
         double scale = (double) LONG_DELAY_NANOS / Math.max(LONG_DELAY_NANOS, delay);
-        int bytes = (int) Math.min(wanted, Math.ceil(scale * bytesPerSecond / PIECES_PER_SECOND));
+        double share = delay > MAX_DELAY_NANOS ? 1 : Math.ceil(scale * bytesPerSecond / PIECES_PER_SECOND);
+        int bytes = (int) Math.min(wanted, share);
         usedUntilNanos = now + delay + (long) (1e9 * bytes / bytesPerSecond);
-        return new Permit(bytes, Math.max(0, delay));
+        return new Permit(bytes, Math.max(0, Math.min(delay, MAX_DELAY_NANOS)));
     }
 }

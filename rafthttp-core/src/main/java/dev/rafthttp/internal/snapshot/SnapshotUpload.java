@@ -387,13 +387,16 @@ final class SnapshotUpload implements SnapshotTransfer {
     }
 
     private void tick() {
-        long lastActivityNanos = exchange == null ? now() : exchange.startNanos;
+        long idleNanos = exchange == null ? 0 : now() - exchange.startNanos;
         BodyWriter body = bodyInFlight();
         if (body != null) {
-            lastActivityNanos = body.lastWriteNanos();
+            idleNanos = body.idleNanos();
             if (body.position() > maxWritten) {
                 maxWritten = body.position();
                 resetDeadline();
+            } else if (idleNanos < 0) {
+                // The deadline pauses while the body waits for the rate limit.
+                deadlineNanos += TICK_NANOS;
             }
         }
         if (now() - deadlineNanos > 0) {
@@ -402,7 +405,7 @@ final class SnapshotUpload implements SnapshotTransfer {
                             ? "the peer has not confirmed for " + TimeUnit.NANOSECONDS.toMillis(timeoutNanos())
                                     + " ms that its node holds the snapshot"
                             : "upload stalled and timed out at byte " + offset);
-        } else if (now() - lastActivityNanos > responseTimeoutNanos()) {
+        } else if (idleNanos > responseTimeoutNanos()) {
             timeoutMultiplier = 2;
             retry(RetryReason.TIMEOUT, error("timed out waiting for a response", null));
         } else {

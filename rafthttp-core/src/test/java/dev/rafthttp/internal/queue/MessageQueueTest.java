@@ -15,7 +15,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -54,6 +56,20 @@ class MessageQueueTest {
 
         assertThat(drops).containsExactly(DropReason.QUEUE_FULL);
         assertThat(queue.offer(queued(heartbeat(1)))).isTrue();
+    }
+
+    @Test
+    void shouldNotCountPauseAsStall() {
+        AtomicLong now = new AtomicLong();
+        MessageQueue paused = new MessageQueue(budget, 8, now::get, (envelope, reason) -> {});
+        paused.offer(queued(app(1)));
+
+        paused.recordPause(TimeUnit.SECONDS.toNanos(2));
+        now.set(TimeUnit.SECONDS.toNanos(2));
+        assertThat(paused.usage().stalledMillis()).isZero();
+        now.set(TimeUnit.SECONDS.toNanos(3));
+        assertThat(paused.usage().stalledMillis()).isEqualTo(1000);
+        paused.close(null);
     }
 
     @Test

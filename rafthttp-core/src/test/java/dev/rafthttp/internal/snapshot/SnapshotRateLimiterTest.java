@@ -7,6 +7,7 @@ import dev.rafthttp.fixture.VirtualScheduler;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -37,5 +38,18 @@ class SnapshotRateLimiterTest {
 
         assertThat(Arrays.stream(sent).sum() / 10.0 / rate).isBetween(0.97, 1.03);
         assertThat(Arrays.stream(sent).min().orElseThrow()).isGreaterThan(10 * rate / transfers / 2);
+    }
+
+    @Test
+    void shouldLeaveNoBodySilentWhenThousandsShareLowestRate() {
+        limiter.setRate(SnapshotRateLimiter.MIN_RATE);
+        long[] sent = new long[5000];
+
+        IntStream.range(0, sent.length).forEach(transfer -> sendForever(sent, transfer));
+        time.advance(Duration.ofSeconds(60));
+
+        assertThat(Arrays.stream(sent).sum() / 60.0 / SnapshotRateLimiter.MIN_RATE)
+                .isBetween(0.95, 1.05);
+        assertThat(Arrays.stream(sent).min().orElseThrow()).isPositive();
     }
 }

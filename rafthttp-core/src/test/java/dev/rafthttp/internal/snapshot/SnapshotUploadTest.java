@@ -619,6 +619,29 @@ class SnapshotUploadTest {
     }
 
     @Test
+    void shouldNotTimeOutWhileOtherTransfersUseRateLimit() {
+        pacing.setRate(SLOW);
+        // Each turn then takes longer than the response timeout.
+        IntStream.range(0, 1000).forEach(other -> competeForRate());
+        CompletableFuture<Void> outcome = send(1, data(1, 1 << 20));
+
+        receiver.pass(ofMinutes(2));
+        assertThat(progress().retries()).isEmpty();
+        pacing.setRate(0);
+        receiver.pass(ofSeconds(5));
+
+        assertThat(outcome).isCompleted();
+    }
+
+    private void competeForRate() {
+        if (pacing.rate() > 0) {
+            receiver.member.scheduler.schedule(
+                    this::competeForRate,
+                    pacing.reserve(BodyWriter.BUFFER_BYTES).delayNanos());
+        }
+    }
+
+    @Test
     void shouldStartAgainWhenReceiverLosesStoredBytes() throws IOException {
         ByteString data = data(1, 10 * SLOW);
         pacing.setRate(SLOW);

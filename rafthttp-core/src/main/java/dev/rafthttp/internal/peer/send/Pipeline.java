@@ -200,6 +200,11 @@ public final class Pipeline {
         }
 
         @Override
+        public void paused(long nanos) {
+            queue.recordPause(nanos);
+        }
+
+        @Override
         public void begun() {
             mailbox.execute(() -> {
                 if (!ended) {

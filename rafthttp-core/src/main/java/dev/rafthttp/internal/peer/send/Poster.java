@@ -28,6 +28,9 @@ public interface Poster {
         /** Called when part of the body has been written. */
         default void progressed(int bytes) {}
 
+        /** Called when the body of a MsgSnap begins to wait this long for the snapshot rate limit. */
+        default void paused(long nanos) {}
+
         /** Called when the peer's Raft node has accepted the message. */
         void delivered();
 
