@@ -400,9 +400,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
 
         /**
          * Enables TLS for listening, and presents the certificate when dialing {@code https} URLs. With a trusted CA
-         * file, {@linkplain PeerTls#clientCertAuth clients must present a certificate}. The files are reloaded when
-         * they change. By default, the transport listens without TLS and verifies {@code https} peers against the JVM's
-         * trust store.
+         * file, {@linkplain PeerTls#clientCertAuth clients must present a certificate}, and {@code http} URLs are never
+         * dialed. The files are reloaded when they change. By default, the transport listens without TLS and verifies
+         * {@code https} peers against the JVM's trust store.
          *
          * @throws IllegalArgumentException if a file is unreadable or invalid
          */
@@ -427,7 +427,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * renewed when keys or trust change.
          *
          * @param context an initialized context, used for listening and dialing
-         * @param clientCertAuth whether to require a trusted client certificate
+         * @param clientCertAuth whether to require a trusted client certificate, and never to dial an {@code http} URL
          */
         public Builder sslContext(SSLContext context, boolean clientCertAuth) {
             return sslContext(context, clientCertAuth, clientCertAuth ? MemberBinding.BY_HOST : MemberBinding.NONE);
