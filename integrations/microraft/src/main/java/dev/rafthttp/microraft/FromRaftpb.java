@@ -1,5 +1,6 @@
 package dev.rafthttp.microraft;
 
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.microraft.proto.MessageContext;
 import dev.rafthttp.microraft.proto.SnapshotOffer;
 import dev.rafthttp.raftpb.ConfState;
@@ -79,7 +80,7 @@ final class FromRaftpb {
                         .setLastLogTerm(LogEntries.term(message.getLogTerm()))
                         .setLastLogIndex(message.getIndex())
                         .build();
-            default -> throw new IllegalArgumentException("unsupported message type " + message.getType());
+            default -> throw new IllegalArgumentException("unsupported message: " + LogText.type(message));
         };
     }
 

@@ -311,7 +311,7 @@ public final class MicroRaftGroups implements AutoCloseable {
         }
 
         private IOException withoutGroup(Message message) {
-            return new IOException("member " + Long.toHexString(message.getFrom()) + " sent " + message.getType()
+            return new IOException("member " + Long.toHexString(message.getFrom()) + " sent " + LogText.type(message)
                     + " without a group ID, but member " + host.id() + " requires one");
         }
     }

@@ -182,14 +182,15 @@ class RaftpbMappingTest {
                 .hasMessageMatching("cannot encode entry \\d+: operation must be a String, not java.lang.Integer");
     }
 
-    @Test
-    void shouldRejectUnsupportedMessageType() {
-        Message message =
-                Message.newBuilder().setType(MessageType.MsgProp).setFrom(1).build();
+    @ParameterizedTest
+    @CsvSource({"2, MsgProp", "99, type 99"})
+    void shouldRejectUnsupportedMessageType(byte type, String name) throws IOException {
+        // The type and the sender, as bytes, because a builder accepts only the known types.
+        Message message = Message.parseFrom(new byte[] {0x08, type, 0x18, 1});
 
         assertThatThrownBy(() -> mapping.read(message))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("MsgProp");
+                .hasMessageEndingWith(name);
     }
 
     @Test

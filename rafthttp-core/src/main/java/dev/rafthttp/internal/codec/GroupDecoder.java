@@ -4,6 +4,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.internal.error.CorruptFrameException;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -201,7 +202,7 @@ public final class GroupDecoder implements FrameDecoder {
             Envelope envelope = new Envelope(sender, slot.group, message);
             if (type == GroupFrames.KEEP) {
                 if (encodedBytes - Long.BYTES > GroupFrames.MAX_KEPT_BYTES || !GroupFrames.mayBeKept(message)) {
-                    throw corrupt("cannot cache " + message.getType() + " of " + (encodedBytes - Long.BYTES)
+                    throw corrupt("cannot cache " + LogText.type(message) + " of " + (encodedBytes - Long.BYTES)
                             + " bytes: only plain heartbeats and heartbeat responses of up to "
                             + GroupFrames.MAX_KEPT_BYTES + " bytes can be cached");
                 }

@@ -155,6 +155,7 @@ class GroupCodecTest {
         "false, 1000ffffffffffffffffff02, exceeds 64 bits",
         "false, 1100, invalid message slot 0",
         "false, 100007120000000000000000020803, cannot cache MsgApp of 2 bytes",
+        "false, 100007120000000000000000020863, cannot cache type 99 of 2 bytes",
         "false, 100007130100, no cached heartbeat",
         "false, 1000071302, invalid repeat count 2",
         "false, 100007130102, invalid run gap 1",
