@@ -7,6 +7,7 @@ import dev.rafthttp.kvstore.node.NodeCommand;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
+import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -18,6 +19,7 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
+import picocli.CommandLine.TypeConversionException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /** The command-line entry point for {@code kvstore demo} and {@code kvstore node}. */
@@ -65,6 +67,7 @@ public final class Main {
                 .setCommandName(environment.getOrDefault("KVSTORE_COMMAND_NAME", "kvstore"))
                 .addSubcommand(new DemoCommand(out, stop))
                 .addSubcommand(new NodeCommand(stop))
+                .registerConverter(Path.class, Main::path)
                 .setOut(new PrintWriter(out, true, Charset.defaultCharset()))
                 .setErr(new PrintWriter(err, true, Charset.defaultCharset()))
                 .setDefaultValueProvider(
@@ -82,6 +85,14 @@ public final class Main {
                     return fatal.exitStatus();
                 })
                 .execute(args);
+    }
+
+    /** Java resolves an empty path to the working directory, where a container would lose its log. */
+    private static Path path(String text) {
+        if (text.isEmpty()) {
+            throw new TypeConversionException("the path is empty; specify one, or omit the option");
+        }
+        return Path.of(text);
     }
 
     private static String describe(ParameterException invalid) {

@@ -95,6 +95,7 @@ class MainTest {
         RAFTHTTP_KV_URLS         | a=http://h:3 \
             | --kv-urls and --initial-cluster list different members: [a] and [a, b]
         RAFTHTTP_LISTEN_KV       | nowhere                   | invalid --listen-kv nowhere: expected http://HOST:PORT
+        RAFTHTTP_DATA_DIR        | ''                        | the path is empty
         """)
     void shouldPrintErrorWhenNodeOptionIsInvalid(String variable, String value, String expected) {
         Map<String, String> environment = new HashMap<>(Map.of(
