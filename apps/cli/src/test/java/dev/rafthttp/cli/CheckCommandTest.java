@@ -217,9 +217,12 @@ class CheckCommandTest {
         assertThat(err.toString(StandardCharsets.UTF_8)).contains("no checkable messages found (0 read)");
     }
 
-    @Test
-    void shouldExitWithStatusFourWhenNoMessageCanBeChecked(@TempDir Path directory) throws IOException {
-        Path trace = Files.writeString(directory.resolve("opaque"), LINE.formatted("MsgProp", 1));
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldExitWithStatusFourWhenNoMessageCanBeChecked(boolean hasType) throws IOException {
+        String typed = LINE.formatted("MsgProp", 1);
+        String line = hasType ? typed : typed.replace("\"type\":\"MsgProp\",", "");
+        Path trace = Files.writeString(directory.resolve("opaque"), line);
 
         assertThat(run("check", trace.toString())).isEqualTo(4);
         assertThat(out.size()).isZero();

@@ -14,6 +14,7 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.eclipse.jetty.io.ArrayByteBufferPool;
 import org.eclipse.jetty.io.Connection;
@@ -136,6 +137,20 @@ class GuardInstallerTest {
         assertThat(exchange(connector, MALFORMED)).startsWith("HTTP/1.1 400").endsWith("our own page");
         server.stop();
         assertThat(errors.isStopped()).isTrue();
+    }
+
+    @Test
+    void shouldOmitOnlyMalformedRequestFromRequestLog() throws Exception {
+        ServerConnector connector = addConnector();
+        List<Integer> logged = new CopyOnWriteArrayList<>();
+        server.setRequestLog((request, response) -> logged.add(response.getStatus()));
+        mountAndStart();
+
+        exchangeAll(connector, List.of(MALFORMED, MISSING + LAST));
+        await().until(() -> logged.contains(200));
+        server.stop();
+
+        assertThat(logged).containsExactly(404, 200);
     }
 
     @Test
