@@ -21,6 +21,7 @@ import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.spi.FileSnapshotStore;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +55,7 @@ public final class Relay implements Service {
 
     /**
      * @throws StateFileException if a state file cannot be read
-     * @throws dev.rafthttp.admin.config.CannotRunException if the state directory is locked or not writable
+     * @throws dev.rafthttp.admin.config.CannotRunException if the state or snapshot directory is locked or not writable
      */
     public Relay(RelayOptions options) {
         this(options, Instruments.of(options.topology().local()));
@@ -121,7 +122,7 @@ public final class Relay implements Service {
                     directories.lock(Directories.SNAPSHOT_DIR, storage.snapshotDir()), storage.snapshotQuota()));
         } catch (RuntimeException e) {
             directories.close();
-            throw e;
+            throw e instanceof UncheckedIOException ? new CannotRunException(String.valueOf(e.getMessage()), e) : e;
         }
     }
 
