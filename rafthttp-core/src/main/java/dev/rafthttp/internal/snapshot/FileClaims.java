@@ -48,11 +48,13 @@ final class FileClaims {
         private final CompletionStage<?> granted;
         private final CompletableFuture<Void> released = new CompletableFuture<>();
 
-        /** Guarded by the {@link FileClaims}. Set before {@link #released} completes. */
+        // Guarded by the FileClaims. Both are updated before the release is announced.
+        private @Nullable Claim previous;
         private boolean isReleased;
 
         private Claim(Path file, @Nullable Claim previous) {
             this.file = file;
+            this.previous = previous;
             granted = previous == null ? CompletableFuture.completedStage(file) : previous.released;
         }
 
@@ -102,6 +104,7 @@ final class FileClaims {
     void release(Claim claim, @Nullable Unused remains) {
         synchronized (this) {
             claim.isReleased = true;
+            claim.previous = null;
             closing.remove(claim);
             cleaning.remove(claim);
             if (latest.remove(claim.file, claim) && remains != null) {
@@ -117,6 +120,16 @@ final class FileClaims {
                         .sorted(Comparator.comparing(Unused::modified))
                         .toList(),
                 List.copyOf(cleaning),
-                List.copyOf(closing));
+                closing.stream().filter(this::isEnding).toList());
+    }
+
+    /**
+     * Returns whether the release depends on no live transfer, which might be the one that asks. A claim can queue behind
+     * a live one in a relay, whose members may receive the same snapshot from the same sender.
+     */
+    private synchronized boolean isEnding(@Nullable Claim claim) {
+        return claim == null
+                || claim.isReleased
+                || ((closing.contains(claim) || cleaning.contains(claim)) && isEnding(claim.previous));
     }
 }

@@ -378,6 +378,8 @@ final class InboundUpload {
     }
 
     private void beginWait(StagedSnapshot staged) {
+        // The file has been renamed, so the next upload of this snapshot need not wait for the node.
+        writer.close(false);
         delivered = staged;
         meter.enter(State.WAITING);
         enter(Phase.WAITING);

@@ -30,6 +30,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,6 +53,7 @@ final class UploadWriter {
     private final Peer sender;
     private final SnapshotMeter meter;
     private final Consumer<Throwable> onFailure;
+    private final AtomicBoolean isClosed = new AtomicBoolean();
 
     /** Whether the writer has failed, has verified the content, or is being closed. It then only closes the file. */
     private volatile boolean isStopped;
@@ -325,12 +327,15 @@ final class UploadWriter {
     }
 
     /**
-     * Skips the work that has not begun, and closes the file. Call once.
+     * Skips the work that has not begun, and closes the file. Only the first call has an effect.
      *
      * @param deletes whether to delete the file even if it has content
      * @return a stage that completes when the file has been released
      */
     CompletionStage<Void> close(boolean deletes) {
+        if (isClosed.getAndSet(true)) {
+            return claim.released();
+        }
         isStopped = true;
         directory.beginClosing(claim);
         claim.granted()

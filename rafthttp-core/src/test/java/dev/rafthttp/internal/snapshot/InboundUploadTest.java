@@ -493,6 +493,27 @@ class InboundUploadTest {
         assertThat(receiver.files()).isEmpty();
     }
 
+    /** The members behind a relay share its directory. The other member's first attempt ends while it is pending. */
+    @Test
+    void shouldTakeTurnsWhenTwoTransportsReceiveSameSnapshot() {
+        Uploads first = receiver.uploads;
+        Uploads second = new Uploads(receiver.environment, receiver.directory);
+        second.start();
+        String id = offer(5, CONTENT.size()).id();
+        part(id, 0, CONTENT);
+        receiver.uploads = second;
+        assertThat(offerInTerm(receiver.sender, 0, 5, CONTENT.size())).isEqualTo(Status.PENDING);
+        offer(6, 100);
+        receiver.accepted = new CompletableFuture<>();
+
+        receiver.uploads = first;
+        assertThat(request(new Complete(id, CONTENT.size(), digest(CONTENT)))).isEqualTo(Status.WAITING);
+        receiver.uploads = second;
+        assertThat(upload(CONTENT)).isEqualTo(Status.WAITING);
+
+        assertThat(receiver.received).containsExactly(DATA, DATA);
+    }
+
     @Test
     void shouldListDirectoryOnlyInPeriodicCleanupWhenThereIsNoQuota() throws IOException {
         receiver.close();
