@@ -102,7 +102,7 @@ final class ClientSession {
 
     ClientSession(Context context) {
         this.context = context;
-        connection = new Connection(context.endpoint);
+        connection = Connection.forSession(context.endpoint);
         outbox = new MessageQueues<>(context.limits.sendQueueBytes());
         inbox = new SessionInbox(context, this::isLive);
     }

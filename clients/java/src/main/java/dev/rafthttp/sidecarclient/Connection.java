@@ -36,11 +36,17 @@ import org.jspecify.annotations.Nullable;
  * timeouts of its own: any thread may call {@link #close}, which makes blocked calls fail.
  */
 final class Connection {
-    /** Small, because a heartbeat cannot overtake data in a socket buffer. */
+    /** For a session. Small, because a heartbeat cannot overtake data in a socket buffer. */
     private static final int SOCKET_BUFFER_BYTES = 128 << 10;
 
-    /** Also limits each system call, for which the JDK allocates and retains a direct buffer of that size. */
-    private static final int BUFFER_BYTES = 64 << 10;
+    /** For a session. Also limits each system call, for which the JDK retains a direct buffer of that size. */
+    private static final int SESSION_BUFFER_BYTES = 64 << 10;
+
+    /** For a transfer. It only has to hold small frames, because a chunk bypasses it. */
+    private static final int TRANSFER_BUFFER_BYTES = 1 << 10;
+
+    /** The size of a snapshot chunk, and the limit of a transfer's system calls. */
+    static final int CHUNK_BYTES = 128 << 10;
 
     /** The size limit of a frame, to which a session adds the limit for messages; see rule 11 of the protocol. */
     private static final int BASE_FRAME_BYTES = 2 << 20;
@@ -49,8 +55,10 @@ final class Connection {
     private static final Pattern CONTENT_LENGTH = Pattern.compile("(?im)^content-length: *(\\d{1,3})$");
 
     private final Endpoint endpoint;
-    private final InputStream in = new BufferedInputStream(new Input(), BUFFER_BYTES);
-    private final CodedOutputStream out = CodedOutputStream.newInstance(new Output(), BUFFER_BYTES);
+    private final boolean isSession;
+    private final int maxCallBytes;
+    private final InputStream in;
+    private final CodedOutputStream out;
     private volatile @Nullable SocketChannel channel;
     private volatile @Nullable SSLSocket tls;
     private volatile long maxFrameBytes = BASE_FRAME_BYTES;
@@ -58,8 +66,22 @@ final class Connection {
     private volatile boolean isReading;
     private volatile long readStartNanos;
 
-    Connection(Endpoint endpoint) {
+    private Connection(Endpoint endpoint, boolean isSession) {
         this.endpoint = endpoint;
+        this.isSession = isSession;
+        maxCallBytes = isSession ? SESSION_BUFFER_BYTES : CHUNK_BYTES;
+        int bufferBytes = isSession ? SESSION_BUFFER_BYTES : TRANSFER_BUFFER_BYTES;
+        in = new BufferedInputStream(new Input(), bufferBytes);
+        out = CodedOutputStream.newInstance(new Output(), bufferBytes);
+    }
+
+    static Connection forSession(Endpoint endpoint) {
+        return new Connection(endpoint, true);
+    }
+
+    /** Returns a connection for one snapshot. The operating system sizes its socket buffers. */
+    static Connection forTransfer(Endpoint endpoint) {
+        return new Connection(endpoint, false);
     }
 
     /** Connects and upgrades to the session protocol. */
@@ -95,8 +117,10 @@ final class Connection {
                 if (isClosed) {
                     throw new ClosedChannelException();
                 }
-                socket.setOption(StandardSocketOptions.SO_SNDBUF, SOCKET_BUFFER_BYTES);
-                socket.setOption(StandardSocketOptions.SO_RCVBUF, SOCKET_BUFFER_BYTES);
+                if (isSession) {
+                    socket.setOption(StandardSocketOptions.SO_SNDBUF, SOCKET_BUFFER_BYTES);
+                    socket.setOption(StandardSocketOptions.SO_RCVBUF, SOCKET_BUFFER_BYTES);
+                }
                 if (isTcp) {
                     socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
                 }
@@ -226,7 +250,7 @@ final class Connection {
             readStartNanos = System.nanoTime();
             isReading = true;
             int count = secure == null
-                    ? channel().read(ByteBuffer.wrap(bytes, offset, Math.min(length, BUFFER_BYTES)))
+                    ? channel().read(ByteBuffer.wrap(bytes, offset, Math.min(length, maxCallBytes)))
                     : secure.getInputStream().read(bytes, offset, length);
             isReading = false;
             if (count < 0) {
@@ -250,7 +274,7 @@ final class Connection {
                 return;
             }
             for (int done = 0; done < length; ) {
-                done += channel().write(ByteBuffer.wrap(bytes, offset + done, Math.min(length - done, BUFFER_BYTES)));
+                done += channel().write(ByteBuffer.wrap(bytes, offset + done, Math.min(length - done, maxCallBytes)));
             }
         }
     }

@@ -5,6 +5,7 @@ import static dev.rafthttp.session.ToNode.FrameCase.END;
 import static dev.rafthttp.session.ToNode.FrameCase.READY;
 import static dev.rafthttp.session.ToNode.FrameCase.RESULT;
 import static dev.rafthttp.session.ToNode.FrameCase.WAITING;
+import static dev.rafthttp.sidecarclient.Connection.CHUNK_BYTES;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
@@ -59,8 +60,6 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("UndefinedEquals") // Futures are compared by identity.
 final class Snapshots {
-    private static final int CHUNK_BYTES = 64 << 10;
-
     /** Further snapshots to a member wait, without a thread; see rule 8 of the session protocol. */
     private static final int MAX_TRANSFERS_PER_MEMBER = 32;
 
@@ -116,7 +115,7 @@ final class Snapshots {
     CompletableFuture<Void> send(
             @Nullable ClientSession session, Envelope snapshot, SnapshotSource source, boolean inline) {
         GuardedSource data = new GuardedSource(source);
-        Connection connection = new Connection(context.endpoint());
+        Connection connection = Connection.forTransfer(context.endpoint());
         CompletableFuture<Void> transfer = session == null
                 ? CompletableFuture.failedFuture(new IOException("not connected to the sidecar"))
                 : session.newOperation();
@@ -160,7 +159,7 @@ final class Snapshots {
                 ToNode response = session.read(connection, READY, RESULT);
                 if (!response.hasResult()) {
                     // A second thread writes the data, because a failure may be reported before its end.
-                    start(session, transfer, () -> upload(data, connection, transfer));
+                    start(session, transfer, () -> upload(data, size, connection, transfer));
                     response = session.read(connection, WAITING, RESULT);
                 }
                 if (response.hasWaiting()) {
@@ -202,9 +201,9 @@ final class Snapshots {
         context.reports().execute(() -> Stages.complete(result, failure));
     }
 
-    private static void upload(GuardedSource data, Connection connection, CompletableFuture<Void> transfer)
+    private static void upload(GuardedSource data, long size, Connection connection, CompletableFuture<Void> transfer)
             throws IOException {
-        ByteBuffer buffer = ByteBuffer.allocate(CHUNK_BYTES);
+        ByteBuffer buffer = ByteBuffer.allocate(size > 0 && size < CHUNK_BYTES ? (int) size : CHUNK_BYTES);
         long position = 0;
         while (!transfer.isDone()) {
             int count = data.read(position, buffer.clear());
@@ -226,7 +225,7 @@ final class Snapshots {
             fetchLog.warn("ignored a snapshot from member {}: {} are being received", sender, MAX_FETCHES);
             return;
         }
-        Connection connection = new Connection(context.endpoint());
+        Connection connection = Connection.forTransfer(context.endpoint());
         CompletableFuture<Void> transfer = session.newOperation();
         transfer.whenComplete((done, failure) -> {
             connection.close();
@@ -301,7 +300,7 @@ final class Snapshots {
     private CompletionStage<Void> store(StagedSnapshot file, Envelope snapshot, Chunks data, RaftCallback raft)
             throws IOException {
         try {
-            file.write(data, data.size);
+            file.write(data, data.size, context.threads());
             return file.passToReceiver(snapshot, raft)
                     .whenCompleteAsync((done, failure) -> file.discard(), context.threads());
         } catch (Throwable e) {
@@ -393,6 +392,17 @@ final class Snapshots {
                 chunk = next().newInput();
             }
             return chunk.read(bytes, offset, length);
+        }
+
+        /** Writes whole chunks. The inherited method, which {@code Files.copy} calls, moves 8 KiB at a time. */
+        @Override
+        public long transferTo(OutputStream target) throws IOException {
+            long count = 0;
+            while (chunk.available() > 0 || !isAtEnd) {
+                count += chunk.transferTo(target);
+                chunk = isAtEnd ? InputStream.nullInputStream() : next().newInput();
+            }
+            return count;
         }
     }
 

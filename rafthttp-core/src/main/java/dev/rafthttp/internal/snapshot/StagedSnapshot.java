@@ -15,6 +15,7 @@ import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -22,6 +23,9 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +37,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class StagedSnapshot {
     private static final Logger LOG = LoggerFactory.getLogger(StagedSnapshot.class);
-    private static final int BUFFER_BYTES = 64 << 10;
+    private static final int BUFFER_BYTES = 128 << 10;
 
     private final StagingDirectory directory;
     private final SnapshotReceiver receiver;
@@ -87,19 +91,46 @@ public final class StagedSnapshot {
         return Objects.requireNonNull(channel);
     }
 
-    /** {@linkplain #create Creates} the file, writes the data to it, and syncs it. */
-    public void write(InputStream data, long expectedBytes) throws IOException {
+    /**
+     * {@linkplain #create Creates} the file, writes the data to it, and syncs it.
+     *
+     * @param background syncs each stride while the next one arrives. The writer stays at most one stride ahead, because
+     *     the sender would time out during a long final sync
+     */
+    public void write(InputStream data, long expectedBytes, Executor background) throws IOException {
         byte[] buffer = new byte[BUFFER_BYTES];
         create(expectedBytes);
         try (FileChannel out = channel()) {
+            FutureTask<?> sync = new FutureTask<>(() -> true);
+            long synced = 0;
             for (int count = data.read(buffer); count >= 0; count = data.read(buffer)) {
-                if (count > allowance) {
-                    // Sync periodically, because the sender would time out during a long final sync.
-                    out.force(false);
-                }
                 append(ByteBuffer.wrap(buffer, 0, count));
+                if (size - synced >= StagingDirectory.STRIDE_BYTES) {
+                    finish(sync);
+                    synced = size;
+                    sync = new FutureTask<>(() -> {
+                        out.force(false);
+                        return true;
+                    });
+                    background.execute(sync);
+                }
             }
+            // The operating system reports a failed writeback only once, so the last sync cannot replace this one.
+            finish(sync);
             out.force(true);
+        }
+    }
+
+    /** Waits for a sync, or runs it if it has not started, so that a busy executor cannot stall the writer. */
+    private static void finish(FutureTask<?> sync) throws IOException {
+        sync.run();
+        try {
+            sync.get();
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while syncing the snapshot");
         }
     }
 

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -48,6 +49,22 @@ class StagedSnapshotTest {
 
         assertThat(operations)
                 .endsWith(new FileOperation(Kind.WRITE, staged.file()), FileOperation.sync(staged.file()));
+    }
+
+    @Test
+    void shouldWriteNextStrideDuringSyncAndRunSyncsThatExecutorDoesNotStart() throws IOException {
+        StagedSnapshot large = new StagingDirectory(new FileSnapshotStore(root)).stage();
+        byte[] data = new byte[(int) (2 * StagingDirectory.STRIDE_BYTES) + 1];
+        List<Runnable> queued = new ArrayList<>();
+
+        List<FileOperation> operations =
+                FileOperation.record(root, () -> large.write(new ByteArrayInputStream(data), data.length, queued::add));
+
+        FileOperation write = new FileOperation(Kind.WRITE, large.file());
+        FileOperation sync = FileOperation.sync(large.file());
+        assertThat(queued).hasSize(2);
+        assertThat(operations).endsWith(write, sync, write, sync, sync);
+        assertThat(large.file()).hasSize(data.length);
     }
 
     @ParameterizedTest
@@ -91,6 +108,6 @@ class StagedSnapshotTest {
     }
 
     private void write(int bytes, long announced) throws IOException {
-        staged.write(new ByteArrayInputStream(new byte[bytes]), announced);
+        staged.write(new ByteArrayInputStream(new byte[bytes]), announced, Runnable::run);
     }
 }

@@ -188,7 +188,7 @@ final class SnapshotServlet extends HttpServlet {
         }
         senderGone.thenRun(staged::abandon);
         try {
-            staged.write(body, 0);
+            staged.write(body, 0, environment.executor());
             // Validate the sender again, because it may have been removed or updated while the data was being read.
             admission.checkSnapshot(post, snapshot.message(), request);
             peer.posts().countReceived(snapshot.message());

@@ -48,7 +48,11 @@ class SidecarClientIT extends SidecarFixture {
         start(optionsOfB());
         a = started(
                 SidecarClient.builder(nodeA, A, Sidecars.CLUSTER).snapshotHandler((snapshot, data, size) -> {
-                    stored.add(ByteString.readFrom(data));
+                    ByteString.Output copy = ByteString.newOutput();
+                    copy.write(data.readNBytes(10));
+                    assertThat(data.transferTo(copy)).isEqualTo(size - 10);
+                    assertThat(data.read()).isEqualTo(-1);
+                    stored.add(copy.toByteString());
                     return snapshot;
                 }),
                 raftA);
