@@ -139,6 +139,7 @@ type conn struct {
 	w        *bufio.Writer
 	maxFrame uint64 // in bytes
 	pinged   bool   // whether the sidecar pings, so that silence fails a Read
+	large    []byte // reused for a snapshot's chunks. A session would retain its largest message
 }
 
 func (c *conn) Read(p []byte) (int, error) {
@@ -165,7 +166,11 @@ func (c *conn) readFrame() (kind int, body []byte, err error) {
 	case size > c.maxFrame:
 		err = fmt.Errorf("frame of %d bytes exceeds the limit of %d bytes", size, c.maxFrame)
 	case size > bufferBytes:
-		body = make([]byte, size)
+		if uint64(cap(c.large)) >= size {
+			body = c.large[:size]
+		} else if body = make([]byte, size); !c.pinged {
+			c.large = body
+		}
 		_, err = io.ReadFull(c.r, body)
 	default:
 		body, err = c.r.Peek(int(size))

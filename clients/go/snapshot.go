@@ -1,6 +1,7 @@
 package sidecar
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -11,7 +12,7 @@ import (
 )
 
 const (
-	// The protocol allows chunks of 1 MiB. Smaller ones need less of the sidecar's heap.
+	// The protocol allows chunks of 1 MiB, but those are no faster.
 	chunkBytes = 256 << 10
 
 	// Further snapshots to a member wait. A member that returns may need one in each of thousands of groups; the sidecar
@@ -44,8 +45,10 @@ func (e *TooLargeError) Error() string {
 // ReadAll reads the data of a received snapshot into memory. The limit is half of the memory that the process may use,
 // according to GOMEMLIMIT, its container, ulimit -v and the machine; on systems other than Linux, at most 2 GiB.
 func (s Snapshot) ReadAll() ([]byte, error) {
-	if limit := maxInMemoryBytes(); s.Size > limit {
-		return nil, fmt.Errorf("%w; stream it from Snapshot.Data", &TooLargeError{s.Size, limit})
+	if s.Size > chunkBytes { // Finding the limit takes longer than reading a chunk.
+		if limit := maxInMemoryBytes(); s.Size > limit {
+			return nil, fmt.Errorf("%w; stream it from Snapshot.Data", &TooLargeError{s.Size, limit})
+		}
 	}
 	data := make([]byte, s.Size)
 	if _, err := io.ReadFull(s.Data, data); err != nil {
@@ -98,7 +101,7 @@ func (c *Client) SendSnapshot(ctx context.Context, snapshot Snapshot) error {
 	// Write in the background, because a failure can arrive before the end of the data, and Read can block. A write
 	// error needs no handling: reading then fails too, or returns the sidecar's reason.
 	upload := sync.OnceFunc(func() {
-		w := &chunkWriter{conn: conn}
+		w := &chunkWriter{conn: conn, size: snapshot.Size}
 		if _, err := io.Copy(w, snapshot.Data); err == nil {
 			conn.send(endFrame)
 		} else if w.err == nil {
@@ -156,13 +159,21 @@ func (s *session) receiveSnapshot(id uint64, snapshot Snapshot) {
 // A chunkWriter writes data as chunk frames.
 type chunkWriter struct {
 	conn *conn
+	size int64 // 0 if unknown
 	err  error
+}
+
+// ReadFrom makes io.Copy read whole chunks instead of 32 KiB at a time.
+func (w *chunkWriter) ReadFrom(r io.Reader) (int64, error) {
+	buffer := make([]byte, min(cmp.Or(max(w.size, 0), chunkBytes), chunkBytes))
+	// The wrappers hide the methods that would make CopyBuffer ignore the buffer.
+	return io.CopyBuffer(struct{ io.Writer }{w}, struct{ io.Reader }{r}, buffer)
 }
 
 func (w *chunkWriter) Write(p []byte) (n int, err error) {
 	for chunk := range slices.Chunk(p, chunkBytes) {
 		header := appendFrameHeader(w.conn.w.AvailableBuffer(), fromNodeChunk, len(chunk))
-		if w.err = w.conn.write(header, chunk); w.err != nil {
+		if w.err = cmp.Or(w.conn.write(header, chunk), w.conn.w.Flush()); w.err != nil {
 			break
 		}
 		n += len(chunk)
@@ -179,9 +190,33 @@ type chunkReader struct {
 }
 
 func (r *chunkReader) Read(p []byte) (int, error) {
+	if err := r.fill(); err != nil {
+		return 0, err
+	}
+	n := copy(p, r.chunk)
+	r.chunk = r.chunk[n:]
+	return n, nil
+}
+
+// WriteTo makes io.Copy write whole chunks, without copying them.
+func (r *chunkReader) WriteTo(w io.Writer) (written int64, err error) {
+	for err == nil {
+		if err = r.fill(); err == io.EOF {
+			return written, nil
+		} else if err == nil {
+			var n int64
+			n, err = bytes.NewReader(r.chunk).WriteTo(w)
+			written, r.chunk = written+n, r.chunk[n:]
+		}
+	}
+	return written, err
+}
+
+// fill reads frames until there is unread data.
+func (r *chunkReader) fill() error {
 	for len(r.chunk) == 0 {
 		if r.err != nil {
-			return 0, r.err
+			return r.err
 		}
 		switch kind, body, err := r.conn.readFrame(); {
 		case kind == toNodeChunk && int64(len(body)) > r.size-r.received:
@@ -197,7 +232,5 @@ func (r *chunkReader) Read(p []byte) (int, error) {
 			r.err = err
 		}
 	}
-	n := copy(p, r.chunk)
-	r.chunk = r.chunk[n:]
-	return n, nil
+	return nil
 }

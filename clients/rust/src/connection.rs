@@ -18,7 +18,7 @@ use crate::{Config, Error, Result};
 /// How long either side may be silent or suspended. The protocol fixes the value.
 pub(crate) const SESSION_TIMEOUT: Duration = Duration::from_secs(4);
 pub(crate) const PING_INTERVAL: Duration = Duration::from_secs(1);
-/// Small, because an urgent message cannot overtake the data in a socket buffer.
+/// For a session. Small, because an urgent message cannot overtake the data in a socket buffer.
 const SOCKET_BUFFER_BYTES: usize = 128 << 10;
 const READ_BYTES: usize = 64 << 10;
 const MAX_RESPONSE_BYTES: usize = 8 << 10;
@@ -29,6 +29,14 @@ const MAX_VARINT_BYTES: usize = 10;
 trait Stream: AsyncRead + AsyncWrite + Debug + Send + Sync + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Debug + Send + Sync + Unpin> Stream for T {}
+
+/// What a connection carries.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Session,
+    /// One snapshot. The operating system sizes the socket buffers.
+    Transfer,
+}
 
 #[derive(Debug)]
 enum Address {
@@ -61,15 +69,17 @@ impl Address {
         }
     }
 
-    async fn connect(&self) -> io::Result<Box<dyn Stream>> {
+    async fn connect(&self, purpose: Purpose) -> io::Result<Box<dyn Stream>> {
         Ok(match self {
-            Address::Tcp(host, port) => Box::new(connect_tcp(host, *port).await?),
+            Address::Tcp(host, port) => Box::new(connect_tcp(host, *port, purpose).await?),
             #[cfg(feature = "tls")]
-            Address::Tls(host, port, tls) => Box::new(tls.connect(host, connect_tcp(host, *port).await?).await?),
+            Address::Tls(host, port, tls) => {
+                Box::new(tls.connect(host, connect_tcp(host, *port, purpose).await?).await?)
+            }
             #[cfg(unix)]
             Address::Unix(path) => {
                 let stream = tokio::net::UnixStream::connect(path).await.map_err(explain_denial)?;
-                limit_buffers(SockRef::from(&stream))?;
+                limit_buffers(SockRef::from(&stream), purpose)?;
                 Box::new(stream)
             }
         })
@@ -85,14 +95,17 @@ fn explain_denial(error: io::Error) -> io::Error {
     io::Error::new(error.kind(), format!("{error}; {remedy}"))
 }
 
-async fn connect_tcp(host: &str, port: u16) -> io::Result<TcpStream> {
+async fn connect_tcp(host: &str, port: u16, purpose: Purpose) -> io::Result<TcpStream> {
     let stream = TcpStream::connect((host, port)).await?;
     stream.set_nodelay(true)?;
-    limit_buffers(SockRef::from(&stream))?;
+    limit_buffers(SockRef::from(&stream), purpose)?;
     Ok(stream)
 }
 
-fn limit_buffers(socket: SockRef<'_>) -> io::Result<()> {
+fn limit_buffers(socket: SockRef<'_>, purpose: Purpose) -> io::Result<()> {
+    if purpose == Purpose::Transfer {
+        return Ok(());
+    }
     socket.set_send_buffer_size(SOCKET_BUFFER_BYTES)?;
     socket.set_recv_buffer_size(SOCKET_BUFFER_BYTES)
 }
@@ -124,7 +137,7 @@ impl Connector {
     }
 
     /// Connects and upgrades to the session protocol.
-    pub(crate) async fn connect(&self) -> Result<(Reader, Writer)> {
+    pub(crate) async fn connect(&self, purpose: Purpose) -> Result<(Reader, Writer)> {
         let mut request = format!(
             "GET /v1/session HTTP/1.1\r\nHost: {}\r\nConnection: Upgrade\r\nUpgrade: rafthttp-session\r\n",
             self.host_header
@@ -135,7 +148,7 @@ impl Connector {
             })?;
             request += &format!("Authorization: Bearer {token}\r\n");
         }
-        let mut stream = self.address.connect().await?;
+        let mut stream = self.address.connect(purpose).await?;
         stream.write_all((request + "\r\n").as_bytes()).await?;
         stream.flush().await?;
         let (input, output) = tokio::io::split(stream);
@@ -188,6 +201,11 @@ impl Reader {
             Err(_) => return Err(io::Error::new(io::ErrorKind::InvalidData, "invalid frame length")),
         };
         if rest.len() < length {
+            // Grow the buffer once for a chunk, instead of doubling it. A session's frames can be far larger.
+            let missing = length - rest.len();
+            if length > READ_BYTES && length as u64 <= BASE_FRAME_BYTES {
+                self.buffer.reserve(missing);
+            }
             return Ok(None);
         }
         self.buffer.advance(self.buffer.len() - rest.len());

@@ -9,7 +9,7 @@ use tokio::select;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::connection::{PING_INTERVAL, Reader, SESSION_TIMEOUT, Writer};
+use crate::connection::{PING_INTERVAL, Purpose, Reader, SESSION_TIMEOUT, Writer};
 use crate::proto::to_node::Frame;
 use crate::proto::{self, Hello, from_node};
 use crate::snapshot::Offer;
@@ -85,7 +85,7 @@ impl SessionTask {
     }
 
     async fn handshake(&self) -> Result<(Reader, Writer, SessionHandle)> {
-        let (mut reader, mut writer) = self.shared.connector.connect().await?;
+        let (mut reader, mut writer) = self.shared.connector.connect(Purpose::Session).await?;
         let membership = self.shared.with(|state| state.membership_to_send());
         let merge = self.config.merge.unwrap_or(false);
         let hello = Hello { member: self.config.member, cluster: self.config.cluster, membership, merge };

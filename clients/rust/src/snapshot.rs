@@ -9,7 +9,7 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::select;
 use tokio::sync::{Notify, OwnedSemaphorePermit, SemaphorePermit};
 
-use crate::connection::{Connector, Reader, Writer};
+use crate::connection::{Connector, Purpose, Reader, Writer};
 use crate::proto::from_node::Frame;
 use crate::proto::{self, End, FetchSnapshot, SendSnapshot, SnapshotOffer, to_node};
 use crate::state::SessionHandle;
@@ -37,7 +37,7 @@ pub(crate) async fn send(
     data: impl AsyncRead,
     slot: SemaphorePermit<'_>,
 ) -> Result<()> {
-    let (mut reader, mut writer) = connector.connect().await?;
+    let (mut reader, mut writer) = connector.connect(Purpose::Transfer).await?;
     let Snapshot { message, inline, size } = snapshot;
     let request =
         SendSnapshot { session: session.id, message: Some(message.into_proto()), inline, size, report_progress: true };
@@ -47,13 +47,14 @@ pub(crate) async fn send(
         let mut data = pin!(data);
         let mut written = writer.write([Frame::SendSnapshot(request)]).await;
         ready.notified().await;
+        let mut chunk = BytesMut::new();
         while written.is_ok() {
-            let mut chunk = BytesMut::with_capacity(CHUNK_BYTES);
+            chunk.reserve(CHUNK_BYTES); // Reuses the allocation of the previous chunk.
             if data.read_buf(&mut chunk).await? == 0 {
                 let _ = writer.write([Frame::End(End {})]).await;
                 break;
             }
-            written = writer.write([Frame::Chunk(chunk.freeze())]).await;
+            written = writer.write([Frame::Chunk(chunk.split().freeze())]).await;
         }
         Ok(())
     };
@@ -126,7 +127,7 @@ impl Offer {
     ///
     /// Fails if the session has ended, or the sidecar cannot be reached.
     pub async fn fetch(self) -> Result<Download> {
-        let (reader, mut writer) = self.session.run(self.connector.connect()).await?;
+        let (reader, mut writer) = self.session.run(self.connector.connect(Purpose::Transfer)).await?;
         let request = Frame::FetchSnapshot(FetchSnapshot { session: self.session.id, id: self.id });
         self.session.run(async { Ok(writer.write([request]).await?) }).await?;
         Ok(Download {
@@ -184,7 +185,9 @@ impl Download {
     /// Reads the remaining data into memory. The limit is half of the memory that the process may use, according to
     /// its container, `ulimit -v` and the machine; on systems other than Linux, 2 GiB.
     pub async fn read_to_end(&mut self) -> Result<Vec<u8>> {
-        let (mut data, size, limit) = (Vec::new(), self.size - self.received, max_in_memory_bytes());
+        let (mut data, size) = (Vec::new(), self.size - self.received);
+        // Finding the limit takes longer than reading a chunk.
+        let limit = if size > CHUNK_BYTES as u64 { max_in_memory_bytes() } else { size };
         let problem = if size > limit {
             Some(format!("exceeds the in-memory limit of {limit} bytes"))
         } else {

@@ -326,7 +326,7 @@ class Client:
     async def _open(self, cleanup: contextlib.AsyncExitStack) -> _Session:
         try:
             async with asyncio.timeout(CONNECT_SECONDS):
-                connection = await cleanup.enter_async_context(self._dialer.connect())
+                connection = await cleanup.enter_async_context(self._dialer.connect(session=True))
                 session = self._session = _Session(connection)
                 cleanup.push_async_callback(self._end, session)
                 hello = pb.Hello(member=self._member, cluster=self._cluster, membership=self._membership(),

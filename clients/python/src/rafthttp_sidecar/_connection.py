@@ -11,8 +11,10 @@ from google.protobuf.message import DecodeError
 from . import session_pb2 as pb
 from ._types import RemovedError, SidecarError, WrongMemberError
 
-# Small, because a heartbeat cannot overtake data in a socket buffer.
+# For a session. Small, because a heartbeat cannot overtake data in a socket buffer.
 SOCKET_BUFFER_BYTES = 128 << 10
+# For a transfer. asyncio stops reading at twice this size, which is above a chunk.
+TRANSFER_BUFFER_BYTES = 256 << 10
 # The size limit of a frame. On a session, the sidecar's limit for messages is added; see rule 11 of the protocol.
 BASE_FRAME_BYTES = 2 << 20
 SILENCE_STEPS = 4
@@ -63,6 +65,11 @@ class Connection:
         return frame
 
     async def _read_bytes(self, size: int, silence_seconds: float | None) -> bytes:
+        if silence_seconds is None and not self._buffer:  # Without a timeout, the stream's own buffer is enough.
+            try:
+                return await self._reader.readexactly(size)
+            except asyncio.IncompleteReadError:
+                raise SidecarError("the sidecar closed the connection") from None
         while len(self._buffer) < size:
             if not (data := await self._receive(silence_seconds)):
                 raise SidecarError("the sidecar closed the connection")
@@ -121,7 +128,9 @@ class Dialer:
         self._tls = (tls or ssl.create_default_context()) if self._url.scheme == "https" else None
 
     @contextlib.asynccontextmanager
-    async def connect(self) -> AsyncIterator[Connection]:
+    async def connect(self, *, session: bool = False) -> AsyncIterator[Connection]:
+        """Opens a connection for a session, or for one snapshot. The operating system sizes the latter's buffers."""
+        limit = SOCKET_BUFFER_BYTES // 2 if session else TRANSFER_BUFFER_BYTES
         with _as_sidecar_error():
             request = (f"GET /v1/session HTTP/1.1\r\nHost: {self._url.netloc or 'localhost'}\r\n"
                        "Connection: Upgrade\r\nUpgrade: rafthttp-session\r\n")
@@ -129,15 +138,16 @@ class Dialer:
                 request += f"Authorization: Bearer {_read_token(self._token_file)}\r\n"
             if self._url.scheme == "unix":
                 try:
-                    reader, writer = await asyncio.open_unix_connection(self._url.path)
+                    reader, writer = await asyncio.open_unix_connection(self._url.path, limit=limit)
                 except PermissionError as error:
                     raise SidecarError("permission denied; run the node as the sidecar's user, or set the sidecar's"
                                        " --node-socket-mode") from error
             else:
-                reader, writer = await asyncio.open_connection(self._url.hostname, self._url.port, ssl=self._tls)
+                reader, writer = await asyncio.open_connection(self._url.hostname, self._url.port, ssl=self._tls,
+                                                               limit=limit)
         try:
             with _as_sidecar_error():
-                for option in socket.SO_SNDBUF, socket.SO_RCVBUF:
+                for option in (socket.SO_SNDBUF, socket.SO_RCVBUF) if session else ():
                     writer.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, option, SOCKET_BUFFER_BYTES)
                 writer.write(request.encode() + b"\r\n")
                 status = (await reader.readuntil(b"\r\n\r\n")).decode("latin-1").splitlines()[0]

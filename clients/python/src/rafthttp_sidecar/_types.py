@@ -5,6 +5,8 @@ from dataclasses import dataclass
 
 from ._system import max_in_memory_bytes
 
+ALWAYS_FITS_BYTES = 256 << 10  # Finding the memory limit takes longer than reading this much.
+
 
 class SidecarError(Exception):
     """An operation failed: the sidecar rejected it, the session ended, or the client has stopped."""
@@ -65,7 +67,7 @@ class Snapshot:
         """Reads the remaining chunks into memory. The limit is half of the memory that the process may use, according
         to its container, `ulimit -v` and the machine; on systems other than Linux, 2 GiB."""
         remedy = "stream it from Snapshot.chunks"
-        if self.size > (limit := max_in_memory_bytes()):
+        if self.size > ALWAYS_FITS_BYTES and self.size > (limit := max_in_memory_bytes()):
             raise SidecarError(f"snapshot data of {self.size} bytes exceeds the in-memory limit of {limit} bytes; "
                                f"{remedy}")
         data = bytearray()
