@@ -403,6 +403,33 @@ class SnapshotsIT extends SidecarPair {
     }
 
     @Test
+    void shouldNeedNoFileAtSenderWhenSnapshotIsSmall() throws Exception {
+        b();
+        a(Sidecars.withQuota(optionsOfA(), 1));
+        awaitStreams();
+        ByteString data = DATA.substring(0, 60_000);
+
+        NodeSocket transfer = sender().sendSnapshot(request(BARE).setSize(data.size()), data.newInput());
+
+        assertThat(fetch(receiver(), receiver().nextOffer())).isEqualTo(data);
+        assertThat(TestNode.result(transfer)).isEmpty();
+        assertThat(TestNode.result(sender().beginSnapshot(request(BARE).setSize(Quota.FREE_BYTES))))
+                .contains("--max-snapshot-dir-bytes");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 100, 100_000})
+    void shouldFailBeforeEndOfDataWhenItExceedsAnnouncedSize(int size) throws Exception {
+        connect();
+        NodeSocket transfer = sender().beginSnapshot(request(BARE).setSize(size));
+
+        transfer.write(FromNode.newBuilder().setChunk(DATA.substring(0, size + 1)).build());
+
+        assertThat(TestNode.result(transfer)).isEqualTo("the data exceeds the " + size + " bytes that were announced");
+        awaitNoFiles("a");
+    }
+
+    @Test
     void shouldDeleteFileWhenDataIsTruncated() throws Exception {
         connect();
         try (NodeSocket transfer = sender().beginSnapshot(request(BARE))) {

@@ -19,7 +19,7 @@ import java.util.Arrays;
 /**
  * Decodes length-delimited {@link FromNode} frames from input that may be split at any byte. Memory use grows with the
  * bytes received rather than with the declared length. A frame that does not fit is skipped, and the sink learns what
- * it was. Not thread-safe.
+ * it was. Snapshot data is passed on as it arrives, without being collected. Not thread-safe.
  */
 final class FromNodeDecoder {
     /** Every frame may be this large, however low the message size limit is. */
@@ -31,6 +31,7 @@ final class FromNodeDecoder {
     /** The length of a protobuf message is a nonnegative 32-bit number, which needs at most five bytes as a varint. */
     private static final int MAX_LENGTH_BYTES = 5;
 
+    private static final int CHUNK_TAG = FromNode.CHUNK_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
     private static final Parser<FromNode> PARSER = DiscardUnknownFieldsParser.wrap(FromNode.parser());
     private static final byte[] NONE = {};
 
@@ -43,11 +44,32 @@ final class FromNodeDecoder {
     private long length;
     private int received;
     private byte[] body = NONE;
-    private boolean isSkipping;
+    private Mode mode = Mode.START;
+
+    /** The length of a chunk's data, as far as it has been read. */
+    private long chunkLength;
+
+    /** What happens to the next bytes of a frame. */
+    private enum Mode {
+        START,
+        COLLECT,
+        SKIP,
+        /** They may be the length of a chunk's data. */
+        CHUNK_LENGTH,
+        CHUNK_DATA
+    }
 
     /** Receives the frames. */
     interface Sink {
         void onFrame(FromNode frame) throws ProtocolException;
+
+        /** Returns whether chunk frames are expected. They then go to {@link #onChunk}. */
+        default boolean expectsChunks() {
+            return false;
+        }
+
+        /** Receives the next piece of snapshot data, which is valid until this method returns. */
+        default void onChunk(ByteBuffer data) {}
 
         /** Called instead of {@link #onFrame} as soon as it is clear that the frame does not fit. */
         void onSkipped(Skipped frame) throws ProtocolException;
@@ -76,11 +98,21 @@ final class FromNodeDecoder {
         if (!readLength(in)) {
             return;
         }
-        if (!isSkipping) {
+        if (mode == Mode.START && length > 0 && in.hasRemaining()) {
+            boolean isChunk = in.get(in.position()) == CHUNK_TAG && sink.expectsChunks();
+            mode = isChunk && length > HEADER_BYTES && !isOversized() ? Mode.CHUNK_LENGTH : Mode.COLLECT;
+        }
+        if (mode == Mode.CHUNK_LENGTH) {
+            readChunkLength(in);
+        }
+        if (mode == Mode.COLLECT) {
             collect(in, sink);
         }
-        if (isSkipping) {
+        if (mode == Mode.SKIP || mode == Mode.CHUNK_DATA) {
             int count = (int) Math.min(in.remaining(), length - received);
+            if (mode == Mode.CHUNK_DATA && count > 0) {
+                sink.onChunk(in.slice(in.position(), count));
+            }
             in.position(in.position() + count);
             received += count;
         }
@@ -91,7 +123,7 @@ final class FromNodeDecoder {
 
     /** Returns the number of buffered bytes, all of which are parsed when the last byte of their frame arrives. */
     int bufferedBytes() {
-        return isSkipping ? 0 : received;
+        return mode == Mode.COLLECT ? received : 0;
     }
 
     private boolean readLength(ByteBuffer in) throws ProtocolException {
@@ -106,8 +138,29 @@ final class FromNodeDecoder {
         return hasLength;
     }
 
+    private boolean isOversized() {
+        return length - HEADER_BYTES > maxPayloadBytes;
+    }
+
+    /** Reads the tag and the length. If the frame contains more than this field, it is left to protobuf's parser. */
+    private void readChunkLength(ByteBuffer in) {
+        if (received == 0) {
+            body = new byte[HEADER_BYTES];
+            body[received++] = in.get();
+            chunkLength = 0;
+        }
+        while (mode == Mode.CHUNK_LENGTH && in.hasRemaining()) {
+            byte next = in.get();
+            chunkLength |= (next & 0x7FL) << (7 * (received - 1));
+            body[received++] = next;
+            if (next >= 0 || received > MAX_LENGTH_BYTES) {
+                mode = next >= 0 && received + chunkLength == length ? Mode.CHUNK_DATA : Mode.COLLECT;
+            }
+        }
+    }
+
     private void collect(ByteBuffer in, Sink sink) throws ProtocolException {
-        boolean isOversized = length - HEADER_BYTES > maxPayloadBytes;
+        boolean isOversized = isOversized();
         int wanted = isOversized ? HEADER_BYTES : (int) length;
         if (received == body.length && received < wanted && in.hasRemaining()) {
             // The first array is within the free allowance, and only a full array grows. The header is therefore
@@ -133,7 +186,7 @@ final class FromNodeDecoder {
 
     private void skip(Sink sink, DropReason reason, String error) throws ProtocolException {
         CodedInputStream header = CodedInputStream.newInstance(body, 0, HEADER_BYTES);
-        isSkipping = true;
+        mode = Mode.SKIP;
         release();
         try {
             FromNode.FrameCase kind = FromNode.FrameCase.forNumber(WireFormat.getTagFieldNumber(header.readTag()));
@@ -165,15 +218,17 @@ final class FromNodeDecoder {
     }
 
     private void endFrame(Sink sink) throws ProtocolException {
-        FromNode frame = isSkipping ? null : parse();
+        FromNode frame = mode == Mode.SKIP || mode == Mode.CHUNK_DATA ? null : parse();
         lengthBytes = 0;
         hasLength = false;
         length = 0;
         received = 0;
-        isSkipping = false;
+        mode = Mode.START;
         // Release the memory first, because the sink may charge for the same bytes.
         release();
-        if (frame != null) {
+        if (frame != null && frame.hasChunk() && sink.expectsChunks()) {
+            sink.onChunk(frame.getChunk().asReadOnlyByteBuffer());
+        } else if (frame != null) {
             sink.onFrame(frame);
         }
     }

@@ -1,7 +1,6 @@
 package dev.rafthttp.sidecar.session;
 
 import dev.rafthttp.internal.codec.FrameBuffer;
-import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.util.IoThread;
 import dev.rafthttp.session.FromNode;
@@ -23,7 +22,6 @@ import java.util.function.Function;
 import org.eclipse.jetty.io.AbstractConnection;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
-import org.eclipse.jetty.io.RetainableByteBuffer;
 import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.IteratingCallback;
@@ -45,9 +43,6 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
     static final int MAX_SELECTOR_BYTES = 128 << 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeConnection.class);
-
-    /** The largest buffer size that Jetty pools. */
-    private static final int READ_BYTES = 64 << 10;
 
     /** How long input is left to accumulate when the exchange asks for it. Allows for timer slack within 1 ms. */
     private static final Duration PAUSE = Duration.ofNanos(850_000);
@@ -76,6 +71,11 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
         /** Returns whether handling a frame may block. */
         default boolean blocks() {
             return false;
+        }
+
+        /** Returns how many bytes of snapshot data may still arrive, which decides the size of a read. */
+        default long expectedDataBytes() {
+            return 0;
         }
 
         /** Called when bytes have arrived, before they are decoded. */
@@ -111,6 +111,11 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
     @FunctionalInterface
     interface Output {
         void encode(FrameBuffer out);
+
+        /** Returns the next piece to write after {@link #encode}, or null if there is none. */
+        default @Nullable ByteBuffer next(FrameBuffer encoded) {
+            return encoded.next();
+        }
 
         /** Returns whether encoding blocks or takes too long for a selector thread. */
         default boolean isSlow() {
@@ -200,7 +205,12 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
     @Override
     public void onOpen() {
         super.onOpen();
-        onReadable();
+        if (early == null) {
+            // A node writes its first frame only after it has read the response, so reading now would find nothing.
+            getEndPoint().fillInterested(readable);
+        } else {
+            onReadable();
+        }
     }
 
     private void onReadable() {
@@ -213,10 +223,10 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
 
     @Override
     public void onFillable() {
-        RetainableByteBuffer pooled = SharedBufferPool.INSTANCE.acquire(READ_BYTES, true);
+        TransferBuffers.Loan pooled = TransferBuffers.OF_PROCESS.lend(exchange.expectedDataBytes());
         Runnable next;
         try {
-            next = read(pooled.getByteBuffer());
+            next = read(pooled.buffer());
         } catch (IOException | RuntimeException | Error e) {
             next = () -> abort(e);
         } finally {
@@ -227,6 +237,7 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
 
     /** Reads what is available, and returns the action that continues. That action may start another reading thread. */
     private Runnable read(ByteBuffer buffer) throws IOException {
+        Exchange first = exchange;
         int budget = MAX_SELECTOR_BYTES;
         while (true) {
             if (IoThread.isCurrent() && decoder.bufferedBytes() > MAX_SELECTOR_BYTES) {
@@ -243,6 +254,10 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
             }
             if (count > 0) {
                 decode(buffer);
+            }
+            if (!exchange.equals(first) && exchange.expectedDataBytes() > buffer.capacity()) {
+                // Snapshot data may follow without a pause, so continue on a disk thread and with a larger buffer.
+                return this::onReadable;
             }
             if (count == 0 && exchange.shouldPause()) {
                 return () -> scheduler.schedule(() -> getEndPoint().fillInterested(readable), PAUSE);
@@ -327,7 +342,7 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
                     }
                     next.encode(buffer);
                 }
-                ByteBuffer piece = buffer.next();
+                ByteBuffer piece = output.next(buffer);
                 if (piece != null) {
                     output.onProgress();
                     getEndPoint().write(this, piece);

@@ -1,18 +1,18 @@
 package dev.rafthttp.sidecar.session;
 
+import static dev.rafthttp.sidecar.session.ToNodeEncoder.MARGIN_BYTES;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.session.End;
 import dev.rafthttp.session.FromNode;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.session.RaftMessage;
 import dev.rafthttp.session.SnapshotOffer;
-import dev.rafthttp.session.ToNode;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.nio.ByteBuffer;
@@ -68,7 +68,7 @@ final class Offers {
     /**
      * Offers a snapshot to the node.
      *
-     * @param data data of a known size, which is closed when the stage completes
+     * @param data data of a known size that can be read into a direct buffer. It is closed when the stage completes
      * @param inline whether the data belongs in the message's {@code snapshot.data}
      * @return a stage that completes when the node has accepted the snapshot
      */
@@ -191,6 +191,8 @@ final class Offers {
         // Accessed only by the writing thread.
         private long position;
         private boolean isWritten;
+        private TransferBuffers.@Nullable Loan loan;
+        private @Nullable ByteBuffer frames;
 
         Fetch(Offer offer, NodeConnection connection) {
             this.offer = offer;
@@ -212,25 +214,45 @@ final class Offers {
             return true;
         }
 
+        /** Reads the next chunk, and builds its frame around it. The End frame shares a write with the last chunk. */
         @Override
         public void encode(FrameBuffer out) {
-            ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(FrameBuffer.WRITE_BYTES, offer.data.size() + 1));
+            long left = offer.data.size() - position;
+            TransferBuffers.Loan lent = TransferBuffers.OF_PROCESS.lend(left + 2 * MARGIN_BYTES);
+            loan = lent;
+            ByteBuffer buffer = lent.buffer().clear();
+            ByteBuffer data = buffer.slice(MARGIN_BYTES, (int) Math.min(left, buffer.capacity() - 2 * MARGIN_BYTES));
             try {
-                isWritten = offer.data.read(position, chunk) < 0;
-                if (isWritten) {
-                    // Free the disk space now, because the node may take hours to respond.
-                    offer.data.close();
+                if (left > 0 && offer.data.read(position, data) < 0) {
+                    throw new EOFException("it ends after " + position + " of " + offer.data.size() + " bytes");
                 }
             } catch (IOException e) {
                 connection.goodbye(
                         Goodbye.Reason.REASON_UNSPECIFIED, "cannot read the snapshot data: " + Failures.brief(e));
                 return;
             }
-            position += chunk.flip().remaining();
-            ToNode.Builder frame = isWritten
-                    ? ToNode.newBuilder().setEnd(End.getDefaultInstance())
-                    : ToNode.newBuilder().setChunk(UnsafeByteOperations.unsafeWrap(chunk));
-            ToNodeEncoder.put(out, frame.build());
+            position += data.position();
+            isWritten = position == offer.data.size();
+            frames = ToNodeEncoder.frameChunk(buffer, data.position(), isWritten);
+        }
+
+        @Override
+        public @Nullable ByteBuffer next(FrameBuffer encoded) {
+            ByteBuffer next = frames;
+            frames = null;
+            return next;
+        }
+
+        @Override
+        public void onComplete(boolean written) {
+            if (loan != null) {
+                loan.release();
+                loan = null;
+            }
+            if (written && isWritten) {
+                // Free the disk space now, because the node may take hours to respond.
+                disk.execute(() -> IO.close(offer.data));
+            }
         }
 
         @Override

@@ -27,6 +27,7 @@ import java.io.IOException;
 import java.net.ProtocolException;
 import java.time.Duration;
 import java.util.LinkedHashSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
@@ -37,7 +38,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the node's snapshots. Each arrives on a connection of its own, is written to a {@link StagedSnapshot} and then
+ * Sends the node's snapshots. Each arrives on a connection of its own, is stored as {@link OutgoingData} and then
  * passed to the transport, which needs to read it at any offset. Thread-safe.
  */
 public final class OutgoingSnapshots {
@@ -130,6 +131,10 @@ public final class OutgoingSnapshots {
         private final RoutedMessage routed;
         private final Envelope snapshot;
         private final NodeConnection connection;
+
+        /** Whether the data stays in memory, because it fits beside the MsgSnap in the allowance of its charge. */
+        private final boolean isSmall;
+
         private final SnapshotEvents.Sending progress;
         private final AtomicBoolean isWaiting = new AtomicBoolean();
         private final Queue<ToNode> unwritten = new ConcurrentLinkedQueue<>();
@@ -137,13 +142,18 @@ public final class OutgoingSnapshots {
         private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
         /** Set while data is expected. Accessed only by the reading thread. */
-        private @Nullable StagedSnapshot receiving;
+        private @Nullable OutgoingData receiving;
+
+        private long receivedBytes;
 
         Transfer(SendSnapshot request, RoutedMessage routed, NodeConnection connection) {
             this.request = request;
             this.routed = routed;
             this.snapshot = routed.toEnvelope();
             this.connection = connection;
+            isSmall = request.hasSize()
+                    && Long.compareUnsigned(request.getSize(), Quota.FREE_BYTES) <= 0
+                    && request.getSize() + request.getMessage().getRaftpb().size() <= Quota.FREE_BYTES;
             progress = events.begin(snapshot, request.hasSize() ? request.getSize() : -1);
         }
 
@@ -160,15 +170,19 @@ public final class OutgoingSnapshots {
                 complete(error.get());
             } else {
                 try {
-                    StagedSnapshot staged = directory.stage();
-                    ended.thenRun(staged::abandon).thenRunAsync(staged::discard, disk);
-                    staged.create(request.getSize());
-                    receiving = staged;
+                    receiving = isSmall ? new OutgoingData.InMemory(ended) : newFile();
                     report(ToNode.newBuilder().setReady(Ready.getDefaultInstance()));
                 } catch (IOException e) {
                     cannotStore(e);
                 }
             }
+        }
+
+        private OutgoingData newFile() throws IOException {
+            StagedSnapshot staged = directory.stage();
+            ended.thenRun(staged::abandon).thenRunAsync(staged::discard, disk);
+            staged.create(request.getSize());
+            return new OutgoingData.InFile(staged);
         }
 
         private void cannotStore(IOException cause) {
@@ -189,16 +203,36 @@ public final class OutgoingSnapshots {
         }
 
         @Override
+        public boolean expectsChunks() {
+            return receiving != null;
+        }
+
+        @Override
+        public long expectedDataBytes() {
+            return receiving == null ? 0 : request.hasSize() ? request.getSize() : Long.MAX_VALUE;
+        }
+
+        @Override
+        public void onChunk(ByteBuffer data) {
+            receivedBytes += data.remaining();
+            if (request.hasSize() && Long.compareUnsigned(receivedBytes, request.getSize()) > 0) {
+                complete("the data exceeds the " + request.getSize() + " bytes that were announced");
+                return;
+            }
+            try {
+                Objects.requireNonNull(receiving).append(data);
+            } catch (IOException e) {
+                cannotStore(e);
+            }
+        }
+
+        @Override
         public void onFrame(FromNode frame) throws ProtocolException {
-            StagedSnapshot staged = receiving;
-            if (staged != null && (frame.hasChunk() || frame.hasEnd())) {
+            OutgoingData staged = receiving;
+            if (staged != null && frame.hasEnd()) {
+                receiving = null;
                 try {
-                    if (frame.hasChunk()) {
-                        staged.append(frame.getChunk().asReadOnlyByteBuffer());
-                    } else {
-                        receiving = null;
-                        send(staged, staged.source());
-                    }
+                    send(staged, staged.source());
                 } catch (IOException e) {
                     cannotStore(e);
                 }
@@ -225,7 +259,7 @@ public final class OutgoingSnapshots {
             complete(frame.error());
         }
 
-        private void send(StagedSnapshot staged, SnapshotSource data) {
+        private void send(OutgoingData staged, SnapshotSource data) {
             if (request.hasSize() && data.size() != request.getSize()) {
                 complete("the data has " + data.size() + " bytes, but " + request.getSize() + " were announced");
                 return;
@@ -237,7 +271,7 @@ public final class OutgoingSnapshots {
                     .whenComplete((done, failure) -> complete(failure == null ? "" : Failures.brief(failure)));
         }
 
-        private void onProgress(StagedSnapshot staged, SnapshotProgress now) {
+        private void onProgress(OutgoingData staged, SnapshotProgress now) {
             progress.update(now);
             if (now.state() == SnapshotProgress.State.WAITING && isWaiting.compareAndSet(false, true)) {
                 // The data is no longer needed, and a slow node must not use up the space of other groups.

@@ -3,8 +3,10 @@ package dev.rafthttp.sidecar.session;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.fixture.TestSnapshots;
+import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.session.FromNode;
@@ -13,8 +15,10 @@ import dev.rafthttp.session.ToNode;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -23,8 +27,10 @@ import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.component.AbstractLifeCycle;
 import org.eclipse.jetty.util.thread.Scheduler;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the limit and the expiry of offers, on one thread and without sockets. */
+/** Tests the limit, the expiry and the frames of offers, on one thread and without sockets. */
 class OffersTest {
     private final Timers timers = new Timers();
     private final Offers offers = new Offers(connection(new ByteArrayEndPoint()), Runnable::run, timers);
@@ -64,14 +70,28 @@ class OffersTest {
     }
 
     private CompletableFuture<Void> add() {
-        ByteArrayInputStream data = new ByteArrayInputStream(new byte[1]) {
+        return add(new byte[1], 1);
+    }
+
+    private CompletableFuture<Void> add(byte[] bytes, long size) {
+        SnapshotSource content = SnapshotSource.of(ByteString.copyFrom(bytes));
+        SnapshotSource data = new SnapshotSource() {
+            @Override
+            public long size() {
+                return size;
+            }
+
+            @Override
+            public int read(long position, ByteBuffer target) throws IOException {
+                return content.read(position, target);
+            }
+
             @Override
             public void close() {
                 closedSources++;
             }
         };
-        return offers.add(Envelope.of(Sidecars.snapshot(0)), TestSnapshots.readOnce(data, 1), true)
-                .toCompletableFuture();
+        return offers.add(Envelope.of(Sidecars.snapshot(0)), data, true).toCompletableFuture();
     }
 
     private List<SnapshotOffer> announced() {
@@ -82,9 +102,62 @@ class OffersTest {
 
     /** Starts a fetch, and returns the first frame of the response. */
     private ToNode fetch(SnapshotOffer offer) throws IOException {
-        ByteArrayEndPoint endPoint = new ByteArrayEndPoint();
+        return fetchAll(offer).get(0);
+    }
+
+    private List<ToNode> fetchAll(SnapshotOffer offer) throws IOException {
+        ByteArrayEndPoint endPoint = new ByteArrayEndPoint(new byte[0], 1 << 20);
         offers.fetch(offer.getId(), connection(endPoint));
-        return ToNode.parseDelimitedFrom(new ByteArrayInputStream(BufferUtil.toArray(endPoint.takeOutput())));
+        ByteArrayInputStream output = new ByteArrayInputStream(BufferUtil.toArray(endPoint.takeOutput()));
+        List<ToNode> frames = new ArrayList<>();
+        while (output.available() > 0) {
+            frames.add(ToNode.parseDelimitedFrom(output));
+        }
+        return frames;
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 125, 126, 128, 16_384, 65_504, 65_505, 262_112, 262_113, 1_000_000})
+    void shouldWriteDataUnchangedAndThenItsEnd(int size) throws IOException {
+        byte[] data = new byte[size];
+        new Random(size).nextBytes(data);
+        add(data, size);
+
+        List<ToNode> frames = fetchAll(announced().get(0));
+
+        assertThat(frames.remove(frames.size() - 1).hasEnd()).isTrue();
+        assertThat(frames).allMatch(ToNode::hasChunk);
+        assertThat(ByteString.copyFrom(frames.stream().map(ToNode::getChunk).toList())
+                        .toByteArray())
+                .isEqualTo(data);
+    }
+
+    @Test
+    void shouldFailOfferWhenItsDataIsTruncated() throws IOException {
+        CompletableFuture<Void> result = add(new byte[10], 11);
+
+        List<ToNode> frames = fetchAll(announced().get(0));
+
+        assertThat(frames).noneMatch(ToNode::hasEnd);
+        assertThat(frames.get(frames.size() - 1).getGoodbye().getDetail()).endsWith("after 10 of 11 bytes");
+        assertThat(result).isCompletedExceptionally();
+    }
+
+    @Test
+    void shouldReturnLargeBufferWhenNodeDisconnectsDuringWrite() throws IOException {
+        // More fetches than buffers, so that the last ones would get none after a leak.
+        for (int i = 0; i <= TransferBuffers.MAX_LARGE; i++) {
+            CompletableFuture<Void> result = add(new byte[1 << 20], 1 << 20);
+            ByteArrayEndPoint stalled = new ByteArrayEndPoint(new byte[0], 16);
+            NodeConnection connection = connection(stalled);
+            offers.fetch(announced().get(0).getId(), connection);
+            assertThat(result).isNotDone();
+            assertThat(CodedInputStream.newInstance(BufferUtil.toArray(stalled.getOutput()))
+                            .readRawVarint32())
+                    .isGreaterThan(TransferBuffers.LARGE_BYTES / 2);
+
+            stalled.close(new IOException("reset"));
+        }
     }
 
     @Test
