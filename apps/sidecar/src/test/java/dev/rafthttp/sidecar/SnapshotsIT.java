@@ -423,7 +423,8 @@ class SnapshotsIT extends SidecarPair {
         connect();
         NodeSocket transfer = sender().beginSnapshot(request(BARE).setSize(size));
 
-        transfer.write(FromNode.newBuilder().setChunk(DATA.substring(0, size + 1)).build());
+        transfer.write(
+                FromNode.newBuilder().setChunk(DATA.substring(0, size + 1)).build());
 
         assertThat(TestNode.result(transfer)).isEqualTo("the data exceeds the " + size + " bytes that were announced");
         awaitNoFiles("a");

@@ -25,6 +25,7 @@ import dev.rafthttp.session.Waiting;
 import dev.rafthttp.sidecar.events.SnapshotEvents;
 import java.io.IOException;
 import java.net.ProtocolException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Objects;
