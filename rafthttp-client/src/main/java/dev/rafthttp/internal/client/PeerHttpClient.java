@@ -9,7 +9,7 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.net.UrlHost;
-import dev.rafthttp.internal.peer.SnapshotDelivery;
+import dev.rafthttp.internal.snapshot.SnapshotLimits;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
@@ -30,7 +30,7 @@ final class PeerHttpClient {
      * The connection limit per peer, which is enough for two streams, 64 posts, all concurrent snapshot upload requests
      * and one probe.
      */
-    private static final int MAX_CONNECTIONS_PER_PEER = 2 + 64 + SnapshotDelivery.MAX_PER_GROUP + 1;
+    private static final int MAX_CONNECTIONS_PER_PEER = 2 + 64 + SnapshotLimits.MAX_PER_GROUP + 1;
 
     /**
      * The buffer size for reading streams in etcd's dialect. This is the largest size that Jetty pools. Idle streams do

@@ -244,7 +244,7 @@ public final class Peer {
     }
 
     /** Returns the reason why a message cannot be sent on a lane, or null if it can be sent. */
-    @Nullable DropReason rejection(Envelope envelope, Lane lane, int bytes) {
+    public @Nullable DropReason rejection(Envelope envelope, Lane lane, int bytes) {
         if (closed) {
             return DropReason.CLOSED;
         }
@@ -258,7 +258,7 @@ public final class Peer {
      * Returns the maximum size of a message that can be queued on a lane. For streams, the peer's limit is checked
      * later, when the message is written, because that limit may change while the message is queued.
      */
-    int maxBytes(Lane lane) {
+    public int maxBytes(Lane lane) {
         int own = environment.config().maxMessageBytes();
         return lane == Lane.PIPELINE ? Math.min(own, streams.peerLimits().maxMessageBytes()) : own;
     }
@@ -391,7 +391,7 @@ public final class Peer {
         return events.health();
     }
 
-    PeerEnvironment environment() {
+    public PeerEnvironment environment() {
         return environment;
     }
 

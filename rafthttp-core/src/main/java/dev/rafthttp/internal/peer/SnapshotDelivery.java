@@ -16,6 +16,7 @@ import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.common.PeerEvents;
 import dev.rafthttp.internal.peer.common.PendingEvents;
 import dev.rafthttp.internal.peer.common.UrlPicker;
+import dev.rafthttp.internal.snapshot.SnapshotLimits;
 import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
@@ -30,20 +31,8 @@ import java.util.function.Consumer;
  * Tracks one outbound snapshot and emits its first outcome. Thread-safe.
  */
 public final class SnapshotDelivery {
-    /**
-     * Maximum number of concurrent snapshots per peer and group. Raft sends one snapshot at a time, but may start
-     * another if the first one stalls.
-     */
-    public static final int MAX_PER_GROUP = 8;
-
     /** Maximum number of concurrent snapshots per peer, including queued ones. Each snapshot may hold a file open. */
-    public static final int MAX_PER_PEER = 4096;
-
-    /**
-     * Maximum number of snapshots per peer that wait for its node, or are being transferred and will. The sender polls
-     * for each about once per second.
-     */
-    public static final int MAX_WAITS = 128;
+    private static final int MAX_PER_PEER = 4096;
 
     private final long group;
     private final Message message;
@@ -69,7 +58,7 @@ public final class SnapshotDelivery {
      */
     public static SnapshotDelivery begin(Peer peer, long group, Message m, int inGroup, int total) {
         DropReason reason = peer.rejection(new Envelope(peer.id(), group, m), Lane.PIPELINE, MessageSize.of(m));
-        if (reason == null && (inGroup >= MAX_PER_GROUP || total >= MAX_PER_PEER)) {
+        if (reason == null && (inGroup >= SnapshotLimits.MAX_PER_GROUP || total >= MAX_PER_PEER)) {
             reason = DropReason.QUEUE_FULL;
         }
         Optional<PeerUnreachableException> outage =
@@ -100,7 +89,7 @@ public final class SnapshotDelivery {
                         + " bytes (excluding data) exceeds the limit of " + peer.maxBytes(Lane.PIPELINE) + " bytes");
             case QUEUE_FULL ->
                 new PeerUnreachableException(problem + "limit of "
-                        + (inGroup >= MAX_PER_GROUP ? MAX_PER_GROUP : MAX_PER_PEER) + " concurrent snapshots reached");
+                        + (inGroup >= SnapshotLimits.MAX_PER_GROUP ? SnapshotLimits.MAX_PER_GROUP : MAX_PER_PEER) + " concurrent snapshots reached");
             case GROUPS_UNSUPPORTED -> new PeerUnreachableException(problem + "etcd's dialect does not support groups");
             default -> new PeerUnreachableException(problem + "it has been removed or closed");
         };

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * A FIFO queue of messages for one peer and group. Bulk and urgent messages use separate flows. Guarded by the lock of
  * the enclosing {@link FairQueue}.
  */
-final class Flow {
+public final class Flow {
     /** The half-life of the loss score. Raft retries several times within this period, so repeated drops accumulate. */
     private static final long HALF_LIFE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -80,11 +80,11 @@ final class Flow {
         return bytes;
     }
 
-    boolean isReady() {
+    public boolean isReady() {
         return !held && messages > 0;
     }
 
-    boolean isIdle() {
+    public boolean isIdle() {
         return !held && messages == 0;
     }
 

@@ -245,7 +245,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     }
 
     /** Dequeues one message that was {@linkplain #offer offered}, and releases its memory at once. */
-    synchronized @Nullable Envelope take() {
+    public synchronized @Nullable Envelope take() {
         QueuedMessage next = queue.poll(Integer.MAX_VALUE, true);
         if (next == null) {
             return null;
@@ -433,18 +433,18 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     }
 
     /** Returns whether the envelope's flow exists and satisfies the condition. */
-    synchronized boolean hasFlow(Envelope envelope, Predicate<Flow> condition) {
+    public synchronized boolean hasFlow(Envelope envelope, Predicate<Flow> condition) {
         Flow flow = queue.find(Flow.Key.of(envelope));
         return flow != null && condition.test(flow);
     }
 
     /** Suspends delivery from the envelope's flow; see {@link FairQueue#hold}. */
-    synchronized Flow hold(Envelope envelope) {
+    public synchronized Flow hold(Envelope envelope) {
         return queue.hold(envelope);
     }
 
     /** Resumes a held flow, and returns whether it has messages. */
-    synchronized boolean resume(Flow flow) {
+    public synchronized boolean resume(Flow flow) {
         queue.resume(flow);
         recordProgress();
         return flow.isReady();

@@ -22,6 +22,9 @@ public interface SnapshotClient {
     /** Prepares a transfer that sends the snapshot in a single {@code POST /raft/snapshot} request, as etcd does. */
     SnapshotTransfer post(BodyWriter body, SnapshotDelivery delivery);
 
+    /** A range of the content that starts at {@code offset}, as the sender sees it. */
+    record Part(String id, long offset, BodyWriter body) implements UploadRequest.ToUpload {}
+
     /** Receives the outcome of a request. */
     interface Outcome {
         /** Called with any response other than {@link UploadResponse.Rejected}. */

@@ -132,7 +132,7 @@ public final class SnapshotSender {
     private void startNext() {
         Optional<Job> next;
         synchronized (running) {
-            if (running.size() >= slots() || running.size() + waiting.size() >= SnapshotDelivery.MAX_WAITS) {
+            if (running.size() >= slots() || running.size() + waiting.size() >= SnapshotLimits.MAX_WAITS) {
                 return;
             }
             // WIRE: another offer of a waiting snapshot would withdraw it.

@@ -10,10 +10,10 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.snapshot.SnapshotClient.Part;
 import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
-import dev.rafthttp.internal.snapshot.UploadRequest.Part;
 import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
 import dev.rafthttp.internal.snapshot.UploadResponse.Status;
 import dev.rafthttp.internal.util.Backoff;
@@ -73,9 +73,6 @@ final class SnapshotUpload implements SnapshotTransfer {
 
     /** The minimum interval between polls while the receiver is still working. */
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-
-    /** The maximum interval between polls while the receiver's node holds the snapshot. */
-    static final long MAX_WAIT_POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final int LENGTH_REQUIRED = 411;
     private static final int CONTENT_TOO_LARGE = 413;
@@ -168,7 +165,7 @@ final class SnapshotUpload implements SnapshotTransfer {
         this.fallback = fallback;
         owner = new LimitedExecutor(environment.executor(), 1);
         backoff = new Backoff(MIN_BACKOFF_NANOS, MAX_BACKOFF_NANOS, environment.random());
-        long maxPollNanos = Math.min(MAX_WAIT_POLL_NANOS, timeoutNanos() / 4);
+        long maxPollNanos = Math.min(SnapshotLimits.MAX_WAIT_POLL_NANOS, timeoutNanos() / 4);
         waitPolls = new Backoff(Math.min(MIN_BACKOFF_NANOS, maxPollNanos), maxPollNanos, environment.random());
     }
 

@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.FileClaims.Claim;
 import dev.rafthttp.internal.snapshot.FileClaims.Reclaimable;
@@ -223,7 +222,7 @@ public final class StagingDirectory {
     void deleteExcess(MemberId sender) throws IOException {
         delete(unused().filter(found -> isPartial(found.file(), SENDER, sender.value()))
                 .sorted(Comparator.comparing(Unused::modified).reversed())
-                .skip(SnapshotDelivery.MAX_PER_GROUP));
+                .skip(SnapshotLimits.MAX_PER_GROUP));
     }
 
     /**

@@ -10,10 +10,10 @@ import java.util.HexFormat;
  * The running digest of an upload's content: XXH3 with 128 bits. It guards against accidents, and TLS against
  * attackers; see ADR 9. Not thread-safe.
  */
-final class UploadDigest {
+public final class UploadDigest {
     private final HashStream128 state;
 
-    UploadDigest() {
+    public UploadDigest() {
         this(Hashing.xxh3_128().hashStream());
     }
 
@@ -22,18 +22,18 @@ final class UploadDigest {
     }
 
     /** Adds the remaining bytes of a heap buffer, without consuming them. */
-    void update(ByteBuffer bytes) {
+    public void update(ByteBuffer bytes) {
         state.putBytes(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
     }
 
     /** Returns the digest of the bytes so far, as {@code xxhsum -H2} prints it. More bytes may follow. */
-    String value() {
+    public String value() {
         HashValue128 hash = state.get();
         return HexFormat.of().toHexDigits(hash.getMostSignificantBits())
                 + HexFormat.of().toHexDigits(hash.getLeastSignificantBits());
     }
 
-    UploadDigest copy() {
+    public UploadDigest copy() {
         return new UploadDigest(state.copy());
     }
 }

@@ -20,13 +20,10 @@ public sealed interface UploadRequest {
     record Offer(long group, long senderTerm, long term, long index, long length, boolean inline)
             implements UploadRequest {}
 
-    /** A request that refers to an existing upload by ID. */
-    sealed interface ToUpload extends UploadRequest {
+    /** A request that refers to an existing upload by ID. The sender adds its view of a part. */
+    non-sealed interface ToUpload extends UploadRequest {
         String id();
     }
-
-    /** A range of the content that starts at {@code offset}, as the sender sees it. */
-    record Part(String id, long offset, BodyWriter body) implements ToUpload {}
 
     /**
      * The next bytes of a part's body, as the receiver sees them.

@@ -4,7 +4,6 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
@@ -247,11 +246,11 @@ public final class Uploads {
                     "too many recent uploads from peer " + sender.id() + " (limit " + maxUploads
                             + ", based on the heap size)");
         }
-        if (own.stream().filter(InboundUpload::isWaiting).count() >= SnapshotDelivery.MAX_WAITS) {
+        if (own.stream().filter(InboundUpload::isWaiting).count() >= SnapshotLimits.MAX_WAITS) {
             throw new SnapshotRejectedException(
                     RejectionReason.SNAPSHOTS_TOO_MANY,
                     "too many snapshots from peer " + sender.id() + " are waiting for the node (limit "
-                            + SnapshotDelivery.MAX_WAITS + ")");
+                            + SnapshotLimits.MAX_WAITS + ")");
         }
         freeSlot(sender, own.stream().filter(InboundUpload::isTransferring).toList());
         // Log group snapshots at DEBUG, because a rejoining member may receive thousands of them.
@@ -276,7 +275,7 @@ public final class Uploads {
      * runs this many uploads at once, so it must have abandoned some of them, for example by restarting.
      */
     private static void freeSlot(Peer sender, List<InboundUpload> active) throws SnapshotRejectedException {
-        if (active.size() >= SnapshotDelivery.MAX_PER_GROUP) {
+        if (active.size() >= SnapshotLimits.MAX_PER_GROUP) {
             active.stream()
                     .filter(upload -> upload.idleNanos() >= 0)
                     .max(Comparator.comparingLong(InboundUpload::idleNanos))
@@ -297,7 +296,7 @@ public final class Uploads {
     /** Returns whether the upload can be forgotten. */
     private boolean dropIfIdle(InboundUpload upload) {
         // A waiting sender is silent between its polls, however short this member's timeout is.
-        long silenceNanos = upload.isWaiting() ? 2 * SnapshotUpload.MAX_WAIT_POLL_NANOS : 0;
+        long silenceNanos = upload.isWaiting() ? 2 * SnapshotLimits.MAX_WAIT_POLL_NANOS : 0;
         if (upload.idleNanos() <= timeoutNanos() + silenceNanos) {
             return false;
         }

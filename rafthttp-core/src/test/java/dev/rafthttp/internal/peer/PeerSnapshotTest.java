@@ -21,6 +21,7 @@ import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.peer.common.Extensions;
+import dev.rafthttp.internal.snapshot.SnapshotLimits;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.Map;
@@ -159,9 +160,9 @@ class PeerSnapshotTest {
 
     @Test
     void shouldReportFailureWhenTooManySnapshotsAreInFlight() {
-        SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, SnapshotDelivery.MAX_PER_GROUP - 1, 0);
+        SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, SnapshotLimits.MAX_PER_GROUP - 1, 0);
 
-        assertThatThrownBy(() -> SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, SnapshotDelivery.MAX_PER_GROUP, 0))
+        assertThatThrownBy(() -> SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, SnapshotLimits.MAX_PER_GROUP, 0))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessage("cannot send snapshot to peer 2: limit of 8 concurrent snapshots reached");
 

@@ -12,7 +12,6 @@ import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.TestSnapshots;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
@@ -299,7 +298,7 @@ class InboundUploadTest {
     void shouldLimitPartialFilesOfEachSender() throws IOException {
         Path ofOther = writePartialFile(new MemberId(3), 0, 1);
         List<Path> own = new ArrayList<>();
-        for (int index = 10; index <= 10 + SnapshotDelivery.MAX_PER_GROUP; index++) {
+        for (int index = 10; index <= 10 + SnapshotLimits.MAX_PER_GROUP; index++) {
             own.add(writePartialFile(receiver.sender.id(), 0, index));
         }
         receiver.restart();
@@ -315,12 +314,12 @@ class InboundUploadTest {
     @Test
     void shouldSuspendIdlestUploadWhenSenderExceedsItsTransfers() {
         List<String> ids = new ArrayList<>();
-        for (int group = 0; group <= SnapshotDelivery.MAX_PER_GROUP; group++) {
+        for (int group = 0; group <= SnapshotLimits.MAX_PER_GROUP; group++) {
             ids.add(((Accepted) request(new Offer(group, 0, 0, 5, 100, false))).id());
             receiver.pass(ofSeconds(1));
         }
 
-        assertThat(receiver.sender.status().snapshots()).hasSize(SnapshotDelivery.MAX_PER_GROUP);
+        assertThat(receiver.sender.status().snapshots()).hasSize(SnapshotLimits.MAX_PER_GROUP);
         assertRejected(part(ids.get(0), 0, DATA), RejectionReason.UNKNOWN_UPLOAD);
         assertThat(part(ids.get(1), 0, DATA)).isEqualTo(Status.DONE);
     }

@@ -23,8 +23,8 @@ import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.peer.common.Incarnation;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionResponse;
+import dev.rafthttp.internal.snapshot.SnapshotClient.Part;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
-import dev.rafthttp.internal.snapshot.UploadRequest.Part;
 import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
 import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
@@ -291,9 +291,9 @@ class SnapshotUploadTest {
         sendInGroup(1);
         receiver.pass(ofSeconds(1));
         receiver.accepted = new CompletableFuture<>();
-        LongStream.rangeClosed(2, SnapshotDelivery.MAX_WAITS).forEach(this::sendInGroup);
+        LongStream.rangeClosed(2, SnapshotLimits.MAX_WAITS).forEach(this::sendInGroup);
         receiver.pass(ofSeconds(5));
-        assertThat(receiver.received).hasSize(SnapshotDelivery.MAX_WAITS);
+        assertThat(receiver.received).hasSize(SnapshotLimits.MAX_WAITS);
 
         receiver.accepted = RaftCallback.ACCEPTED;
         CompletableFuture<Void> surplus = sendInGroup(1000);
@@ -513,7 +513,7 @@ class SnapshotUploadTest {
 
     @Test
     void shouldAcceptSnapshotWhenAbandonedUploadsFillAllSlots() {
-        for (int group = 10; group < 10 + SnapshotDelivery.MAX_PER_GROUP; group++) {
+        for (int group = 10; group < 10 + SnapshotLimits.MAX_PER_GROUP; group++) {
             receiver.uploads.handle(receiver.sender, new UploadRequest.Offer(group, 0, 0, 1, 0, false), response -> {});
         }
 
@@ -754,7 +754,7 @@ class SnapshotUploadTest {
 
     @Test
     void shouldNotCountFinishedSnapshotsAsPending() {
-        for (int index = 1; index <= SnapshotDelivery.MAX_PER_GROUP + 1; index++) {
+        for (int index = 1; index <= SnapshotLimits.MAX_PER_GROUP + 1; index++) {
             CompletableFuture<Void> outcome = send(index, data(1, 100));
             receiver.pass(ofSeconds(1));
 

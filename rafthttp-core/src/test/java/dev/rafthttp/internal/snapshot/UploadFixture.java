@@ -37,35 +37,35 @@ import java.util.stream.Stream;
  * Test fixture that receives uploads from member 2 and stores them in an in-memory directory. Tasks run when the
  * virtual clock advances.
  */
-final class UploadFixture implements AutoCloseable {
-    final PeerFixture member = new PeerFixture();
-    final PeerEnvironment environment;
-    final Peer sender;
-    final FileSnapshotStore store;
+public final class UploadFixture implements AutoCloseable {
+    public final PeerFixture member = new PeerFixture();
+    public final PeerEnvironment environment;
+    public final Peer sender;
+    public final FileSnapshotStore store;
 
     /** The data of each delivered snapshot. */
-    final List<ByteString> received = new ArrayList<>();
+    public final List<ByteString> received = new ArrayList<>();
 
-    CompletionStage<Void> accepted = RaftCallback.ACCEPTED;
-    Runnable onDelivery = () -> {};
-    Runnable onFreeBytes = () -> {};
-    LongSupplier taskDelayNanos = () -> 0;
-    Executor executor = task -> member.scheduler.schedule(task, taskDelayNanos.getAsLong());
-    StagingDirectory directory;
-    Uploads uploads;
+    public CompletionStage<Void> accepted = RaftCallback.ACCEPTED;
+    public Runnable onDelivery = () -> {};
+    public Runnable onFreeBytes = () -> {};
+    public LongSupplier taskDelayNanos = () -> 0;
+    public Executor executor = task -> member.scheduler.schedule(task, taskDelayNanos.getAsLong());
+    public StagingDirectory directory;
+    public Uploads uploads;
 
     private final FileSystem memory;
 
-    UploadFixture(long quota) {
+    public UploadFixture(long quota) {
         this(quota, UnaryOperator.identity());
     }
 
-    UploadFixture(long quota, UnaryOperator<TestConfig> changes) {
+    public UploadFixture(long quota, UnaryOperator<TestConfig> changes) {
         this(quota, changes, Optional.empty());
     }
 
     /** Uses a real directory instead. */
-    UploadFixture(Path directory) {
+    public UploadFixture(Path directory) {
         this(Long.MAX_VALUE, UnaryOperator.identity(), Optional.of(directory));
     }
 
@@ -80,21 +80,21 @@ final class UploadFixture implements AutoCloseable {
         uploads = start();
     }
 
-    static Message message(long index) {
+    public static Message message(long index) {
         return TestMessages.fromPeer(TestMessages.snapshot(index));
     }
 
     /** Returns what follows the data in an upload's content. */
-    static ByteString trailer(Message message) {
+    public static ByteString trailer(Message message) {
         ByteBuffer length = ByteBuffer.allocate(Long.BYTES).putLong(message.getSerializedSize());
         return message.toByteString().concat(ByteString.copyFrom(length.flip()));
     }
 
-    Peer newPeer() {
+    public Peer newPeer() {
         return newPeer(2);
     }
 
-    Peer newPeer(long id) {
+    public Peer newPeer(long id) {
         return new Peer(
                 environment,
                 new MemberId(id),
@@ -130,16 +130,16 @@ final class UploadFixture implements AutoCloseable {
         return started;
     }
 
-    void restart() {
+    public void restart() {
         uploads.close();
         uploads = start();
     }
 
-    void pass(Duration time) {
+    public void pass(Duration time) {
         member.scheduler.advance(time);
     }
 
-    List<Path> files() throws IOException {
+    public List<Path> files() throws IOException {
         try (Stream<Path> files = Files.list(store.directory())) {
             return files.sorted().toList();
         }
