@@ -19,9 +19,17 @@ module dev.rafthttp.core {
             dev.rafthttp.client,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
+    exports dev.rafthttp.internal.certificate to
+            dev.rafthttp.client,
+            dev.rafthttp.server;
     exports dev.rafthttp.internal.codec to
             dev.rafthttp.client,
             dev.rafthttp.server;
+    exports dev.rafthttp.internal.concurrent to
+            dev.rafthttp.client,
+            dev.rafthttp.microraft,
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.config to
             dev.rafthttp.client,
             dev.rafthttp.server,
@@ -34,6 +42,15 @@ module dev.rafthttp.core {
             dev.rafthttp.server;
     exports dev.rafthttp.internal.health to
             dev.rafthttp.client,
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
+    exports dev.rafthttp.internal.io to
+            dev.rafthttp.client,
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
+    exports dev.rafthttp.internal.log to
+            dev.rafthttp.client,
+            dev.rafthttp.microraft,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.memory to
@@ -75,11 +92,6 @@ module dev.rafthttp.core {
             dev.rafthttp.server;
     exports dev.rafthttp.internal.tls to
             dev.rafthttp.client,
-            dev.rafthttp.server,
-            dev.rafthttp.sidecarclient;
-    exports dev.rafthttp.internal.util to
-            dev.rafthttp.client,
-            dev.rafthttp.microraft,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
 }

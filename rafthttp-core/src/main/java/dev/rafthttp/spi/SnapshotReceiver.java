@@ -3,7 +3,7 @@ package dev.rafthttp.spi;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.internal.util.SafeFiles;
+import dev.rafthttp.internal.io.SafeFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

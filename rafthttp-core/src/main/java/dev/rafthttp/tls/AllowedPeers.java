@@ -1,6 +1,6 @@
 package dev.rafthttp.tls;
 
-import dev.rafthttp.internal.util.CertificateNames;
+import dev.rafthttp.internal.certificate.CertificateNames;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;

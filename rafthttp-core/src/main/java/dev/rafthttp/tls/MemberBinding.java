@@ -1,8 +1,8 @@
 package dev.rafthttp.tls;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.certificate.CertificateNames;
 import dev.rafthttp.internal.net.UrlHost;
-import dev.rafthttp.internal.util.CertificateNames;
 import java.net.URI;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;

@@ -2,9 +2,8 @@ package dev.rafthttp.spi;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
 import dev.rafthttp.Envelope;
-import dev.rafthttp.internal.util.SafeFiles;
+import dev.rafthttp.internal.io.SafeFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

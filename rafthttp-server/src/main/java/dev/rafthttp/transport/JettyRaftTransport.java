@@ -2,7 +2,6 @@ package dev.rafthttp.transport;
 
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
-
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
@@ -24,12 +23,12 @@ import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.net.PeerUrls;
+import dev.rafthttp.internal.net.ProxyUrl;
 import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.internal.tls.TlsFileException;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsMaterial;
-import dev.rafthttp.internal.util.ProxyUrl;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.TransportListener;

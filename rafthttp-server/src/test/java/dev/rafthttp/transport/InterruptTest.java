@@ -2,14 +2,13 @@ package dev.rafthttp.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotSource;
-import dev.rafthttp.internal.util.CloseDeadline;
+import dev.rafthttp.internal.concurrent.CloseDeadline;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.FileSnapshotStore;

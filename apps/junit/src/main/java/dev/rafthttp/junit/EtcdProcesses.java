@@ -1,6 +1,6 @@
 package dev.rafthttp.junit;
 
-import dev.rafthttp.internal.util.Interrupts;
+import dev.rafthttp.internal.concurrent.Interrupts;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -21,7 +21,7 @@ import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.json.PeerDocument;
 import dev.rafthttp.admin.raft.RaftStatus;
-import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.nemesis.run.Nemesis;
 import dev.rafthttp.nemesis.run.Verdict;
 import dev.rafthttp.raftpb.Message;

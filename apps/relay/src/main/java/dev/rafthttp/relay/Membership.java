@@ -10,7 +10,7 @@ import dev.rafthttp.admin.http.RejectedRequestException;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.internal.http.PlainPortWarning;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Removal;

@@ -1,9 +1,9 @@
 package dev.rafthttp.relay;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.RateLimitedLogger;
-import dev.rafthttp.internal.util.SystemScheduler;
+import dev.rafthttp.internal.concurrent.SystemScheduler;
+import dev.rafthttp.internal.log.Failures;
+import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.relay.discovery.DiscoveryOptions;
 import dev.rafthttp.relay.discovery.ListedMember;
 import dev.rafthttp.relay.discovery.MemberList;

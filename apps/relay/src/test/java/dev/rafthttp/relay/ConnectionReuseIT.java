@@ -2,12 +2,11 @@ package dev.rafthttp.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.client.connector.ClientTls;
+import dev.rafthttp.internal.concurrent.SystemScheduler;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsReloader;
-import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.relay.discovery.MemberListClient;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.TlsOrigin;

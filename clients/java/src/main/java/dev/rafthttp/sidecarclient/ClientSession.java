@@ -1,17 +1,16 @@
 package dev.rafthttp.sidecarclient;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
-
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.internal.callback.CallbackChain;
+import dev.rafthttp.internal.concurrent.Stages;
+import dev.rafthttp.internal.log.Failures;
+import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.memory.MemoryBudget;
-import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.RateLimitedLogger;
-import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.FromNode;

@@ -1,12 +1,11 @@
 package dev.rafthttp.sidecarclient;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.rafthttp.internal.net.SelfConnection;
 import dev.rafthttp.internal.net.UrlHost;
-import dev.rafthttp.internal.util.SelfConnection;
 import dev.rafthttp.session.FromNode;
 import dev.rafthttp.session.ToNode;
 import java.io.BufferedInputStream;

@@ -1,9 +1,9 @@
 package dev.rafthttp.sidecarclient;
 
+import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsMaterial;
-import dev.rafthttp.internal.util.Interrupts;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -6,15 +6,14 @@ import static dev.rafthttp.session.Member.Status.STATUS_REMOVED;
 import static dev.rafthttp.session.Member.Status.STATUS_VOTER;
 import static java.util.stream.Collectors.toCollection;
 import static java.util.stream.Collectors.toSet;
-
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.concurrent.Interrupts;
+import dev.rafthttp.internal.concurrent.Stages;
 import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.protocol.RemovalCheck;
-import dev.rafthttp.internal.util.Interrupts;
-import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.session.Member;
 import dev.rafthttp.session.Membership;
 import dev.rafthttp.session.Result;

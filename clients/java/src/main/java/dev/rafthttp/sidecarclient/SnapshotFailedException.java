@@ -2,7 +2,7 @@ package dev.rafthttp.sidecarclient;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.log.Failures;
 
 /** The failure of an outbound snapshot, as the type that {@code RaftTransport.sendSnapshot} promises. */
 final class SnapshotFailedException extends RaftTransportException {

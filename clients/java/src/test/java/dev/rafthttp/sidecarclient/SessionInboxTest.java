@@ -1,14 +1,13 @@
 package dev.rafthttp.sidecarclient;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.callback.CallbackChain;
+import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.memory.MemoryBudget;
-import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.ManualExecutor;

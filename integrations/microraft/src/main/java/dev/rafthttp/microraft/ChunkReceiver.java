@@ -1,8 +1,8 @@
 package dev.rafthttp.microraft;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.SafeFiles;
+import dev.rafthttp.internal.io.SafeFiles;
+import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,6 +1,6 @@
 package dev.rafthttp.microraft;
 
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.microraft.proto.MessageContext;
 import dev.rafthttp.microraft.proto.SnapshotOffer;
 import dev.rafthttp.raftpb.ConfState;

@@ -1,8 +1,8 @@
 package dev.rafthttp.microraft;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.util.Interrupts;
-import dev.rafthttp.internal.util.LimitedExecutor;
+import dev.rafthttp.internal.concurrent.Interrupts;
+import dev.rafthttp.internal.concurrent.LimitedExecutor;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;

@@ -6,7 +6,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.transport.JettyRaftTransport;

@@ -4,7 +4,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.sidecarclient.ClusterMember;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.sidecarclient.SidecarListener;

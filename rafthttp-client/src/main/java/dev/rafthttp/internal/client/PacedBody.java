@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.client;
 
+import dev.rafthttp.internal.io.Buffers;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.snapshot.Pacer;
-import dev.rafthttp.internal.util.Buffers;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;

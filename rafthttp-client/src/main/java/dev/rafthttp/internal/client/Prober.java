@@ -2,13 +2,13 @@ package dev.rafthttp.internal.client;
 
 import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
+import dev.rafthttp.internal.concurrent.Backoff;
+import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.common.Incarnation;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.util.Backoff;
-import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

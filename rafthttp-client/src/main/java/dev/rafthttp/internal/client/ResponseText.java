@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.client;
 
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.log.LogText;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

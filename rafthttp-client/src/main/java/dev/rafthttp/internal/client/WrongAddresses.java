@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.concurrent.Clock;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;

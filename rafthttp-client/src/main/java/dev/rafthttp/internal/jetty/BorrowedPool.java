@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.jetty;
 
-import dev.rafthttp.internal.util.Interrupts;
+import dev.rafthttp.internal.concurrent.Interrupts;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.util.thread.ThreadPool;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.jetty;
 
-import dev.rafthttp.internal.util.IoThread;
-import dev.rafthttp.internal.util.Yielder;
+import dev.rafthttp.internal.concurrent.IoThread;
+import dev.rafthttp.internal.concurrent.Yielder;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;

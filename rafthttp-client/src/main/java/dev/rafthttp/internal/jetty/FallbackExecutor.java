@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.jetty;
 
-import dev.rafthttp.internal.util.FatalErrors;
-import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.internal.concurrent.FatalErrors;
+import dev.rafthttp.internal.log.RateLimitedLogger;
 import java.io.Closeable;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;

@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.jetty;
 
-import dev.rafthttp.internal.util.Interrupts;
+import dev.rafthttp.internal.concurrent.Interrupts;
 
 /** Identifies the threads that run a transport's tasks. Closing the transport waits for these threads. Thread-safe. */
 final class OwnThreads {

@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.jetty;
 
-import dev.rafthttp.internal.util.Interrupts;
+import dev.rafthttp.internal.concurrent.Interrupts;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;

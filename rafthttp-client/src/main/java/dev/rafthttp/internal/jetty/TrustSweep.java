@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.jetty;
 
+import dev.rafthttp.internal.concurrent.Clock;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsReloader;
-import dev.rafthttp.internal.util.Clock;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.Optional;

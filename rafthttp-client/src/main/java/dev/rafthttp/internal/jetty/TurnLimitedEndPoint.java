@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.jetty;
 
-import dev.rafthttp.internal.util.IoThread;
+import dev.rafthttp.internal.concurrent.IoThread;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;

@@ -2,8 +2,7 @@ package dev.rafthttp.internal.jetty;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
-
-import dev.rafthttp.internal.util.IoThread;
+import dev.rafthttp.internal.concurrent.IoThread;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;

@@ -2,8 +2,8 @@ package dev.rafthttp.internal.callback;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.memory.ChargeLedger;
-import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;

@@ -2,11 +2,11 @@ package dev.rafthttp.internal.callback;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.concurrent.Stages;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.queue.Dispatcher;
 import dev.rafthttp.internal.queue.QueuedMessage;
-import dev.rafthttp.internal.util.LogText;
-import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.Objects;

@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.callback;
 
-import dev.rafthttp.internal.util.FatalErrors;
-import dev.rafthttp.internal.util.Interrupts;
-import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.internal.concurrent.FatalErrors;
+import dev.rafthttp.internal.concurrent.Interrupts;
+import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.spi.Compression;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.callback;
 
 import dev.rafthttp.SnapshotSource;
-import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.Interrupts;
+import dev.rafthttp.internal.concurrent.Interrupts;
+import dev.rafthttp.internal.log.Failures;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;

@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.callback;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.rafthttp.internal.util.FatalErrors;
-import dev.rafthttp.internal.util.Interrupts;
-import dev.rafthttp.internal.util.IoThread;
-import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.internal.concurrent.FatalErrors;
+import dev.rafthttp.internal.concurrent.Interrupts;
+import dev.rafthttp.internal.concurrent.IoThread;
+import dev.rafthttp.internal.log.RateLimitedLogger;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;

@@ -4,7 +4,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.internal.error.CorruptFrameException;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.raftpb.Message;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

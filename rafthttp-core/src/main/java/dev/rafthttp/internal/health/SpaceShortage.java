@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.health;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.rafthttp.internal.concurrent.Clock;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.protocol.RejectionResponse;
-import dev.rafthttp.internal.util.Clock;
-import dev.rafthttp.internal.util.LogText;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;

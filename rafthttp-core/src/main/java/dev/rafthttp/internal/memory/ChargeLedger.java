@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.memory;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.rafthttp.internal.util.Invariants;
-import dev.rafthttp.internal.util.Mailbox;
+import dev.rafthttp.internal.concurrent.Invariants;
+import dev.rafthttp.internal.concurrent.Mailbox;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;

@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.memory;
 
-import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.Compression.Compressor;
 import dev.rafthttp.spi.Compression.Decompressor;

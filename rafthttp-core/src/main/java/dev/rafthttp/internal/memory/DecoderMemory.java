@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.memory;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.rafthttp.internal.util.Invariants;
+import dev.rafthttp.internal.concurrent.Invariants;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

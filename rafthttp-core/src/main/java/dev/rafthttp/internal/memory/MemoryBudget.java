@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.memory;
 
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.util.Invariants;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.concurrent.Invariants;
+import dev.rafthttp.internal.log.LogText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

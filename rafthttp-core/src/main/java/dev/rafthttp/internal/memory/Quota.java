@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.memory;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.concurrent.Invariants;
 import dev.rafthttp.internal.error.MemoryLimitException;
-import dev.rafthttp.internal.util.Invariants;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.log.LogText;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 

@@ -1,4 +1,4 @@
-/** Parsing and validation of URLs. */
+/** Parses and validates network addresses. */
 @NullMarked
 package dev.rafthttp.internal.net;
 

@@ -2,13 +2,13 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.concurrent.Mailbox;
+import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.common.PeerEvents;
 import dev.rafthttp.internal.peer.receive.InboundLane;
 import dev.rafthttp.internal.peer.send.StreamWriter;
-import dev.rafthttp.internal.util.Mailbox;
-import dev.rafthttp.internal.util.Scheduler.Cancellable;
 
 /**
  * The periodic timer of a peer. It drives the link heartbeats, acknowledgements and timeouts of the peer's streams. If

@@ -2,9 +2,9 @@ package dev.rafthttp.internal.protocol;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.util.FatalErrors;
-import dev.rafthttp.internal.util.Interrupts;
-import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.internal.concurrent.FatalErrors;
+import dev.rafthttp.internal.concurrent.Interrupts;
+import dev.rafthttp.internal.log.RateLimitedLogger;
 import java.util.function.Predicate;
 
 /**

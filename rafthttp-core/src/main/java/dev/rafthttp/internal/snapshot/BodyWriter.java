@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.snapshot;
 
+import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
-import dev.rafthttp.internal.util.Scheduler;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

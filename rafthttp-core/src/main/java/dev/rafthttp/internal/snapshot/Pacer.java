@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.snapshot;
 
-import dev.rafthttp.internal.util.Scheduler;
+import dev.rafthttp.internal.concurrent.Scheduler;
 import java.util.function.IntConsumer;
 
 /**

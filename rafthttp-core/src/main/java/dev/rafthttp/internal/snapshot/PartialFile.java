@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.snapshot;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.rafthttp.internal.util.Buffers;
+import dev.rafthttp.internal.io.Buffers;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;

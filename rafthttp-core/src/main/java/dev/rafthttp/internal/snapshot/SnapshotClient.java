@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import java.net.URI;
 
 /** Sends the HTTP requests for snapshots to one peer. Thread-safe; no method blocks. */

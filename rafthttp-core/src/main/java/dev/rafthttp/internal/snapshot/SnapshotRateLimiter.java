@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.snapshot;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.rafthttp.internal.concurrent.Clock;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.util.Clock;
 import java.util.concurrent.TimeUnit;
 
 /**

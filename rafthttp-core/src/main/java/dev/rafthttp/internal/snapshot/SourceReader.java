@@ -2,8 +2,8 @@ package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.internal.callback.GuardedSource;
-import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.LimitedExecutor;
+import dev.rafthttp.internal.concurrent.LimitedExecutor;
+import dev.rafthttp.internal.log.Failures;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,15 +1,15 @@
 package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.concurrent.FatalErrors;
+import dev.rafthttp.internal.concurrent.Interrupts;
+import dev.rafthttp.internal.io.SafeFiles;
+import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.FileClaims.Claim;
 import dev.rafthttp.internal.snapshot.FileClaims.Reclaimable;
 import dev.rafthttp.internal.snapshot.FileClaims.Unused;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
-import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.FatalErrors;
-import dev.rafthttp.internal.util.Interrupts;
-import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.Envelope;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
-import dev.rafthttp.internal.util.LogText;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Base64;

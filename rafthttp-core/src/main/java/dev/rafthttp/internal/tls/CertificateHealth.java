@@ -3,7 +3,7 @@ package dev.rafthttp.internal.tls;
 import dev.rafthttp.TlsStatus;
 import dev.rafthttp.TlsStatus.Kind;
 import dev.rafthttp.TlsStatus.Problem;
-import dev.rafthttp.internal.util.CertificateNames;
+import dev.rafthttp.internal.certificate.CertificateNames;
 import dev.rafthttp.tls.PeerTls;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;

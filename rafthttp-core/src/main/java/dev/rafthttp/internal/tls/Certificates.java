@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.tls;
 
-import dev.rafthttp.internal.util.CertificateNames;
+import dev.rafthttp.internal.certificate.CertificateNames;
 import java.io.ByteArrayInputStream;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;

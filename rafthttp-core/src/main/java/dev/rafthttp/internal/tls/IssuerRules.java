@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.tls;
 
-import dev.rafthttp.internal.util.CertificateNames;
+import dev.rafthttp.internal.certificate.CertificateNames;
 import java.io.IOException;
 import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;

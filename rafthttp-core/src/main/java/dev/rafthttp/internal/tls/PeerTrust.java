@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.tls;
 
-import dev.rafthttp.internal.util.CertificateNames;
+import dev.rafthttp.internal.certificate.CertificateNames;
 import dev.rafthttp.tls.AllowedPeers;
 import java.io.IOException;
 import java.net.Socket;

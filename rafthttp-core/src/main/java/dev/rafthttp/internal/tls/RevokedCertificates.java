@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.tls;
 
-import dev.rafthttp.internal.util.CertificateNames;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.certificate.CertificateNames;
+import dev.rafthttp.internal.log.LogText;
 import java.io.ByteArrayInputStream;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;

@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.tls;
 
-import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.LogText;
-import dev.rafthttp.internal.util.SafeFiles;
+import dev.rafthttp.internal.io.SafeFiles;
+import dev.rafthttp.internal.log.Failures;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,12 +1,12 @@
 package dev.rafthttp.internal.tls;
 
 import dev.rafthttp.TlsStatus;
-import dev.rafthttp.internal.util.Clock;
-import dev.rafthttp.internal.util.FatalErrors;
-import dev.rafthttp.internal.util.Log;
-import dev.rafthttp.internal.util.LogText;
-import dev.rafthttp.internal.util.Scheduler;
-import dev.rafthttp.internal.util.Scheduler.Cancellable;
+import dev.rafthttp.internal.concurrent.Clock;
+import dev.rafthttp.internal.concurrent.FatalErrors;
+import dev.rafthttp.internal.concurrent.Scheduler;
+import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
+import dev.rafthttp.internal.log.Log;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.tls.PeerTls;
 import java.time.Instant;
 import java.util.List;

@@ -2,11 +2,11 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.internal.concurrent.Flusher;
+import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
-import dev.rafthttp.internal.util.Flusher;
-import dev.rafthttp.internal.util.Mailbox;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;

@@ -4,13 +4,13 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.peer.common.LocalNode.Attachment;
 import dev.rafthttp.internal.peer.common.RestartDetector;
 import dev.rafthttp.internal.peer.dial.DialTarget;
 import dev.rafthttp.internal.peer.receive.InboundLane;
 import dev.rafthttp.internal.peer.receive.Inbox;
 import dev.rafthttp.internal.peer.send.StreamWriter;
-import dev.rafthttp.internal.util.Mailbox;
 import java.net.URI;
 
 /** Gives tests access to the components that a {@link Peer} does not expose. */

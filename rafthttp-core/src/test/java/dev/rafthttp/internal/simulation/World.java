@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.simulation;
 
-import dev.rafthttp.internal.util.Scheduler;
-import dev.rafthttp.internal.util.Scheduler.Cancellable;
+import dev.rafthttp.internal.concurrent.Scheduler;
+import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import java.time.Instant;
 import java.util.List;
 import java.util.PriorityQueue;

@@ -2,7 +2,6 @@ package dev.rafthttp.internal.snapshot;
 
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
@@ -12,11 +11,11 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
-import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.raftpb.Message;
 import java.net.URI;
 import java.nio.ByteBuffer;

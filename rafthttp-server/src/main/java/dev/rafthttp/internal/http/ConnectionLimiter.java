@@ -2,8 +2,8 @@ package dev.rafthttp.internal.http;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.AccessLimits;
+import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.memory.MemoryBudget;
-import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;

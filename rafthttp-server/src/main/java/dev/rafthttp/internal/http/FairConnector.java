@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.http;
 
-import dev.rafthttp.internal.util.FatalErrors;
-import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.internal.concurrent.FatalErrors;
+import dev.rafthttp.internal.log.RateLimitedLogger;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;

@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.http;
 
+import dev.rafthttp.internal.log.Failures;
+import dev.rafthttp.internal.log.LogText;
+import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.tls.PeerNotAllowedException;
-import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.LogText;
-import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.io.EOFException;
 import java.net.SocketAddress;
 import java.net.SocketException;

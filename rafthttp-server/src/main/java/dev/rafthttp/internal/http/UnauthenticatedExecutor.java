@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.http;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.rafthttp.internal.util.LimitedExecutor;
+import dev.rafthttp.internal.concurrent.LimitedExecutor;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;

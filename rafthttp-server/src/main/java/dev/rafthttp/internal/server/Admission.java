@@ -1,13 +1,13 @@
 package dev.rafthttp.internal.server;
 
-import static dev.rafthttp.internal.util.LogText.quoted;
-
+import static dev.rafthttp.internal.log.LogText.quoted;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.http.ConnectionLimiter;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerRegistry;
@@ -20,7 +20,6 @@ import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.server.AdmittedStream.NewStream;
 import dev.rafthttp.internal.server.AdmittedStream.NextBatch;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
-import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;

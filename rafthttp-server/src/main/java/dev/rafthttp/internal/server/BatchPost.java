@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.common.Acknowledgement;
 import dev.rafthttp.internal.peer.common.Batch;
@@ -8,7 +9,6 @@ import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.receive.BatchReceiver;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.util.LogText;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;

@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.server;
 
-import static dev.rafthttp.internal.util.LogText.quoted;
-
+import static dev.rafthttp.internal.log.LogText.quoted;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.PeerRegistry;

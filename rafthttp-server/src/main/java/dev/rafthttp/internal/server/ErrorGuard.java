@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.internal.log.RateLimitedLogger;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;

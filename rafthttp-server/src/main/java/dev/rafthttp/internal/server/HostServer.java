@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.http.ConnectionLimiter;
 import dev.rafthttp.internal.http.FairConnector;
-import dev.rafthttp.internal.util.Scheduler;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.util.Arrays;

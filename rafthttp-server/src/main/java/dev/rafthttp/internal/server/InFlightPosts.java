@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.server;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.rafthttp.internal.concurrent.Interrupts;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.util.Interrupts;
-import dev.rafthttp.internal.util.LogText;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;

@@ -1,6 +1,8 @@
 package dev.rafthttp.internal.server;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.rafthttp.internal.concurrent.Clock;
+import dev.rafthttp.internal.concurrent.CloseDeadline;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.http.MemberAddresses;
@@ -10,8 +12,6 @@ import dev.rafthttp.internal.jetty.Selectors;
 import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.server.connector.PeerConnectors;
-import dev.rafthttp.internal.util.Clock;
-import dev.rafthttp.internal.util.CloseDeadline;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;

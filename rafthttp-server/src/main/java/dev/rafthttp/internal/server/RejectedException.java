@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.util.LogText;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletResponse;
 

@@ -1,16 +1,15 @@
 package dev.rafthttp.internal.server;
 
-import static dev.rafthttp.internal.util.LogText.quoted;
-
+import static dev.rafthttp.internal.log.LogText.quoted;
+import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.http.LingeringClose;
 import dev.rafthttp.internal.jetty.ContentReader;
+import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.util.RateLimitedLogger;
-import dev.rafthttp.internal.util.Scheduler;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.concurrent.Executor;

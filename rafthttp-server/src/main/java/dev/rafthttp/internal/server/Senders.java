@@ -1,12 +1,12 @@
 package dev.rafthttp.internal.server;
 
-import static dev.rafthttp.internal.util.LogText.quoted;
-
+import static dev.rafthttp.internal.log.LogText.quoted;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerRegistry;
@@ -16,7 +16,6 @@ import dev.rafthttp.internal.peer.receive.StreamOrigin;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RemovalCheck;
-import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import jakarta.servlet.http.HttpServletRequest;
 import java.net.InetAddress;

@@ -3,12 +3,11 @@ package dev.rafthttp.internal.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
-
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.internal.server.DialingPeer.Response;
-import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.time.Duration;

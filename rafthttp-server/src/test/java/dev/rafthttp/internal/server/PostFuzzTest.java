@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
@@ -10,6 +9,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.GoldenStream;
 import dev.rafthttp.fixture.TestConfig;
+import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.http.ClientTrust;
 import dev.rafthttp.internal.memory.MemoryBudget;
@@ -17,7 +17,6 @@ import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
-import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;

@@ -2,7 +2,7 @@ package dev.rafthttp.cli.attach;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.admin.json.RoutedMessage;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.session.End;
 import dev.rafthttp.session.FetchSnapshot;

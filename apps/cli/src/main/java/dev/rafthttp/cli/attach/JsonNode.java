@@ -11,7 +11,7 @@ import dev.rafthttp.admin.json.ProtoJson;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.json.StrictJson;
 import dev.rafthttp.cli.check.BoundedLines;
-import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.FromNode;

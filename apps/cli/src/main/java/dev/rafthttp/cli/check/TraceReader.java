@@ -9,7 +9,7 @@ import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.json.StrictJson;
 import dev.rafthttp.cli.options.Converters;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.nemesis.trace.TraceRecord;
 import dev.rafthttp.nemesis.trace.TraceRecord.Applied;
 import dev.rafthttp.nemesis.trace.TraceRecord.Connected;

@@ -1,8 +1,8 @@
 package dev.rafthttp.cli.options;
 
+import dev.rafthttp.internal.io.SafeFiles;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.net.PeerUrls;
-import dev.rafthttp.internal.util.LogText;
-import dev.rafthttp.internal.util.SafeFiles;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.ByteBuffer;

@@ -1,8 +1,8 @@
 package dev.rafthttp.cli.sidecar;
 
 import dev.rafthttp.cli.options.Logs;
+import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.CgroupLimit;
-import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.sidecar.WarmUpExchange;
 import dev.rafthttp.tls.PeerTls;
 import java.time.Duration;

@@ -8,7 +8,7 @@ import dev.rafthttp.cli.status.Status.Follower;
 import dev.rafthttp.cli.status.Status.Lane;
 import dev.rafthttp.cli.status.Status.Quorum;
 import dev.rafthttp.cli.tap.ReportedNames;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.log.LogText;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

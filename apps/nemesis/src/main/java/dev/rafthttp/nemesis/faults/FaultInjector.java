@@ -6,7 +6,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.diagnosis.Diagnosis;
 import dev.rafthttp.admin.extension.Interceptor;
 import dev.rafthttp.admin.json.RoutedMessage;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.log.LogText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.rafthttp.nemesis.faults;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.log.LogText;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;

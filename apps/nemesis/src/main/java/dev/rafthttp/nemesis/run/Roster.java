@@ -1,7 +1,7 @@
 package dev.rafthttp.nemesis.run;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.nemesis.run.ClusterView.Leader;
 import java.time.Duration;
 import java.util.ArrayList;

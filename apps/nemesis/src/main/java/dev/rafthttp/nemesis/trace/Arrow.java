@@ -1,7 +1,7 @@
 package dev.rafthttp.nemesis.trace;
 
 import dev.rafthttp.admin.json.RoutedMessage;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.nemesis.faults.FaultAction;
 import dev.rafthttp.nemesis.trace.TraceRecord.Repeated;
 import dev.rafthttp.nemesis.trace.TraceRecord.Sent;

@@ -1,7 +1,7 @@
 package dev.rafthttp.nemesis.trace;
 
 import dev.rafthttp.admin.json.MessageText;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.nemesis.trace.TraceRecord.Connected;
 import dev.rafthttp.nemesis.trace.TraceRecord.Header;
 import dev.rafthttp.nemesis.trace.TraceRecord.Repeated;

@@ -1,6 +1,6 @@
 package dev.rafthttp.nemesis.trace;
 
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.nemesis.faults.FaultAction;
 import java.util.ArrayDeque;
 import java.util.Collections;

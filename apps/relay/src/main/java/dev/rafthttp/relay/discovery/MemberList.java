@@ -8,7 +8,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.json.StrictJson;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.log.LogText;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;

@@ -1,8 +1,8 @@
 package dev.rafthttp.relay.forwarding;
 
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.util.LogText;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;

@@ -2,8 +2,8 @@ package dev.rafthttp.relay.forwarding;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.http.Rejections;
+import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.util.Optional;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.io.Content;

@@ -1,12 +1,12 @@
 package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.concurrent.Mailbox;
+import dev.rafthttp.internal.concurrent.Scheduler;
+import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.config.RelayHooks.StreamRequest;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.util.Mailbox;
-import dev.rafthttp.internal.util.Scheduler;
-import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

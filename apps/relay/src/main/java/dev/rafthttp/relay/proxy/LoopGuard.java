@@ -2,9 +2,9 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.http.Rejections;
+import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.peer.common.Incarnation;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.util.function.Predicate;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;

@@ -1,12 +1,12 @@
 package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.certificate.CertificateNames;
 import dev.rafthttp.internal.http.AcceptedEndPoint;
 import dev.rafthttp.internal.http.ClientTrust;
+import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.util.CertificateNames;
-import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.relay.forwarding.Route;
 import dev.rafthttp.tls.MemberBinding;

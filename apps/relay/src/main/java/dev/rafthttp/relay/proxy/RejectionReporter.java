@@ -1,9 +1,9 @@
 package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.relay.forwarding.Route;
 import dev.rafthttp.relay.traffic.Traffic;

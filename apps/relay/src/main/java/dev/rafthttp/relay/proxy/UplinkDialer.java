@@ -1,8 +1,8 @@
 package dev.rafthttp.relay.proxy;
 
+import dev.rafthttp.internal.concurrent.Backoff;
+import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.error.GracefulClose;
-import dev.rafthttp.internal.util.Backoff;
-import dev.rafthttp.internal.util.Scheduler;
 import java.time.Duration;
 import java.util.Random;
 

@@ -1,8 +1,8 @@
 package dev.rafthttp.sidecar.session;
 
 import dev.rafthttp.internal.codec.FrameBuffer;
+import dev.rafthttp.internal.concurrent.IoThread;
 import dev.rafthttp.internal.memory.Quota;
-import dev.rafthttp.internal.util.IoThread;
 import dev.rafthttp.session.FromNode;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.session.ToNode;

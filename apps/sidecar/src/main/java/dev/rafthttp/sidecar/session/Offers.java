@@ -1,13 +1,12 @@
 package dev.rafthttp.sidecar.session;
 
 import static dev.rafthttp.sidecar.session.ToNodeEncoder.MARGIN_BYTES;
-
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.internal.codec.FrameBuffer;
-import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.session.FromNode;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.session.RaftMessage;

@@ -1,6 +1,6 @@
 package dev.rafthttp.sidecar.session;
 
-import dev.rafthttp.internal.util.LimitedExecutor;
+import dev.rafthttp.internal.concurrent.LimitedExecutor;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.util.thread.Scheduler;
 

@@ -1,9 +1,9 @@
 package dev.rafthttp.admin.client;
 
 import dev.rafthttp.admin.config.SidecarAddress;
+import dev.rafthttp.internal.concurrent.Interrupts;
+import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.net.UrlHost;
-import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.Interrupts;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;

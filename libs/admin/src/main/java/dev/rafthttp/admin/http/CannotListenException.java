@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.http;
 
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.log.Failures;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;

@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.internal.log.RateLimitedLogger;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;

@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.json;
 
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.time.Instant;

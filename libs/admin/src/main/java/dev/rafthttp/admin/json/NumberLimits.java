@@ -3,7 +3,7 @@ package dev.rafthttp.admin.json;
 import com.google.gson.JsonElement;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.log.LogText;
 import java.math.BigDecimal;
 import java.util.Map;
 

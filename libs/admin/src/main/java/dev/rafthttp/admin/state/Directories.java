@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.state;
 
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.log.Failures;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

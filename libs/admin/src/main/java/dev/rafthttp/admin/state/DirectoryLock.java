@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.state;
 
-import dev.rafthttp.internal.util.SafeFiles;
+import dev.rafthttp.internal.io.SafeFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

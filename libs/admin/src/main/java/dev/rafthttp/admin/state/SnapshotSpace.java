@@ -1,10 +1,10 @@
 package dev.rafthttp.admin.state;
 
 import dev.rafthttp.admin.diagnosis.Diagnosis;
+import dev.rafthttp.internal.log.Failures;
+import dev.rafthttp.internal.log.LogText;
+import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
-import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.LogText;
-import dev.rafthttp.internal.util.RateLimitedLogger;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.model.registry.Collector;
 import java.io.IOException;

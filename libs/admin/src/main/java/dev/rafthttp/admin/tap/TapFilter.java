@@ -2,7 +2,7 @@ package dev.rafthttp.admin.tap;
 
 import dev.rafthttp.admin.http.PathId;
 import dev.rafthttp.admin.json.RoutedMessage;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.OptionalLong;
 import java.util.Set;

@@ -5,7 +5,7 @@ import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.MessageJsonEncoder;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.internal.log.LogText;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;

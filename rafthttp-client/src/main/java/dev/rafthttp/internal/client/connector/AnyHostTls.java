@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.client.connector;
 
+import dev.rafthttp.internal.certificate.CertificateNames;
 import dev.rafthttp.internal.tls.CertificateCheck;
-import dev.rafthttp.internal.util.CertificateNames;
 import java.security.cert.X509Certificate;
 import java.util.Map;
 import java.util.Objects;

@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.client.connector;
 
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.log.Failures;
+import dev.rafthttp.internal.net.ProxyUrl;
 import dev.rafthttp.internal.net.UrlHost;
-import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.ProxyUrl;
 import java.net.URI;
 import java.util.Map;
 import java.util.Objects;

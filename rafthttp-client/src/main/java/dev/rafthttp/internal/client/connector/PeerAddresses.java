@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.client.connector;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.net.UrlHost;
-import dev.rafthttp.internal.util.Failures;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;

@@ -2,7 +2,7 @@ package dev.rafthttp.internal.client.connector;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.jetty.TurnLimitedEndPoint;
-import dev.rafthttp.internal.util.SelfConnection;
+import dev.rafthttp.internal.net.SelfConnection;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.peer.common;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.concurrent.Clock;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Consumer;

@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.peer.common;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.rafthttp.internal.util.Clock;
-import dev.rafthttp.internal.util.LimitedExecutor;
+import dev.rafthttp.internal.concurrent.Clock;
+import dev.rafthttp.internal.concurrent.LimitedExecutor;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;

@@ -2,10 +2,10 @@ package dev.rafthttp.internal.peer.dial;
 
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.concurrent.Scheduler;
+import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.common.DialedStream;
-import dev.rafthttp.internal.util.Scheduler;
-import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import java.net.URI;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -4,12 +4,12 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.peer.common.PeerEvents;
 import dev.rafthttp.internal.peer.common.RestartDetector;
 import dev.rafthttp.internal.peer.common.UrlPicker;
 import dev.rafthttp.internal.peer.receive.DuplicateMemberDetector;
 import dev.rafthttp.internal.peer.send.StreamWriter;
-import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.spi.PeerEvent;
 import java.net.URI;
 

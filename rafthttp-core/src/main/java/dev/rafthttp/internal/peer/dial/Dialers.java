@@ -2,10 +2,10 @@ package dev.rafthttp.internal.peer.dial;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.concurrent.Flusher;
+import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.common.RestartDetector.Sign;
-import dev.rafthttp.internal.util.Flusher;
-import dev.rafthttp.internal.util.Mailbox;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.peer.dial;
 
 import dev.rafthttp.Dialect;
+import dev.rafthttp.internal.concurrent.Backoff;
+import dev.rafthttp.internal.concurrent.Clock;
 import dev.rafthttp.internal.config.Timers;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
-import dev.rafthttp.internal.util.Backoff;
-import dev.rafthttp.internal.util.Clock;
 import java.util.Locale;
 import java.util.random.RandomGenerator;
 

@@ -1,13 +1,13 @@
 package dev.rafthttp.internal.peer.receive;
 
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.concurrent.Clock;
+import dev.rafthttp.internal.concurrent.Flusher;
+import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.common.Acknowledgement;
 import dev.rafthttp.internal.peer.common.Extensions;
 import dev.rafthttp.internal.peer.common.StreamSink;
-import dev.rafthttp.internal.util.Clock;
-import dev.rafthttp.internal.util.Flusher;
-import dev.rafthttp.internal.util.Mailbox;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;

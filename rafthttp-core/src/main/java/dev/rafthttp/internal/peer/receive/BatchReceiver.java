@@ -1,5 +1,8 @@
 package dev.rafthttp.internal.peer.receive;
 
+import dev.rafthttp.internal.concurrent.Mailbox;
+import dev.rafthttp.internal.concurrent.Scheduler;
+import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.memory.MemoryBudget;
@@ -7,9 +10,6 @@ import dev.rafthttp.internal.peer.common.Batch;
 import dev.rafthttp.internal.peer.common.Extensions;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.util.Mailbox;
-import dev.rafthttp.internal.util.Scheduler;
-import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.peer.receive;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.rafthttp.internal.util.Invariants;
+import dev.rafthttp.internal.concurrent.Invariants;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,11 +1,11 @@
 package dev.rafthttp.internal.peer.send;
 
 import dev.rafthttp.Lane;
+import dev.rafthttp.internal.concurrent.Invariants;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.peer.common.Acknowledgement;
 import dev.rafthttp.internal.stats.PeerStats;
-import dev.rafthttp.internal.util.Invariants;
-import dev.rafthttp.internal.util.LogText;
 
 /** Counts the sent, written and acknowledged messages of one stream. Owned by the lane's mailbox. */
 final class StreamCounters {

@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.peer.send;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.StreamType;
@@ -11,10 +10,10 @@ import dev.rafthttp.fixture.RecordingStats;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.MessageEncoder;
+import dev.rafthttp.internal.concurrent.Mailbox;
+import dev.rafthttp.internal.concurrent.SystemScheduler;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.queue.QueuedMessage;
-import dev.rafthttp.internal.util.Mailbox;
-import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.ArrayList;

@@ -2,7 +2,6 @@ package dev.rafthttp.internal.peer.send;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
@@ -19,6 +18,9 @@ import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
+import dev.rafthttp.internal.concurrent.Mailbox;
+import dev.rafthttp.internal.concurrent.Scheduler;
+import dev.rafthttp.internal.concurrent.SystemScheduler;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.events.Listeners;
 import dev.rafthttp.internal.health.RaftReports;
@@ -28,9 +30,6 @@ import dev.rafthttp.internal.peer.common.PeerEvents;
 import dev.rafthttp.internal.peer.common.StreamSink;
 import dev.rafthttp.internal.peer.common.StreamSink.WriteCompletion;
 import dev.rafthttp.internal.queue.QueuedMessage;
-import dev.rafthttp.internal.util.Mailbox;
-import dev.rafthttp.internal.util.Scheduler;
-import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;

@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.peer.send;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -17,12 +16,12 @@ import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
+import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.peer.common.Extensions;
 import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.common.StreamLimits;
 import dev.rafthttp.internal.peer.common.StreamSink;
 import dev.rafthttp.internal.queue.QueuedMessage;
-import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
 import java.time.Duration;
 import java.util.List;

@@ -9,7 +9,7 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportStatus;
-import dev.rafthttp.internal.util.Stages;
+import dev.rafthttp.internal.concurrent.Stages;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecarclient.Loss;
 import dev.rafthttp.sidecarclient.SidecarListener;
