@@ -15,10 +15,6 @@ module dev.rafthttp.core {
     exports dev.rafthttp.raftpb;
     exports dev.rafthttp.spi;
     exports dev.rafthttp.tls;
-    exports dev.rafthttp.internal.callback to
-            dev.rafthttp.client,
-            dev.rafthttp.server,
-            dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.certificate to
             dev.rafthttp.client,
             dev.rafthttp.server;
@@ -48,6 +44,9 @@ module dev.rafthttp.core {
             dev.rafthttp.client,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
+    exports dev.rafthttp.internal.link to
+            dev.rafthttp.client,
+            dev.rafthttp.server;
     exports dev.rafthttp.internal.log to
             dev.rafthttp.client,
             dev.rafthttp.microraft,
@@ -62,10 +61,11 @@ module dev.rafthttp.core {
             dev.rafthttp.microraft,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
-    exports dev.rafthttp.internal.peer to
+    exports dev.rafthttp.internal.node to
             dev.rafthttp.client,
-            dev.rafthttp.server;
-    exports dev.rafthttp.internal.peer.common to
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
+    exports dev.rafthttp.internal.peer to
             dev.rafthttp.client,
             dev.rafthttp.server;
     exports dev.rafthttp.internal.peer.dial to
@@ -80,8 +80,6 @@ module dev.rafthttp.core {
     exports dev.rafthttp.internal.protocol to
             dev.rafthttp.client,
             dev.rafthttp.server,
-            dev.rafthttp.sidecarclient;
-    exports dev.rafthttp.internal.queue to
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.snapshot to
             dev.rafthttp.client,

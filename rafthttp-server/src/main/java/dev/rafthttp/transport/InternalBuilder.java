@@ -2,8 +2,8 @@ package dev.rafthttp.transport;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.http.HttpConnections;
+import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
 

@@ -2,8 +2,8 @@ package dev.rafthttp.transport;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.callback.CallbackChain;
 import dev.rafthttp.internal.log.RateLimitedLogger;
+import dev.rafthttp.internal.node.CallbackChain;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import java.time.Duration;

@@ -2,10 +2,10 @@ package dev.rafthttp.internal.client;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.common.Incarnation;
-import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.send.Poster;
+import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.snapshot.Pacer;
 import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;

@@ -3,7 +3,7 @@ package dev.rafthttp.internal.client;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.client.connector.AddressBook;
-import dev.rafthttp.internal.peer.common.Incarnation;
+import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import java.net.InetAddress;

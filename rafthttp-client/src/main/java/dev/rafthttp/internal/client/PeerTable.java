@@ -8,13 +8,13 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.concurrent.FatalErrors;
 import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerRegistry;
-import dev.rafthttp.internal.peer.common.Incarnation;
-import dev.rafthttp.internal.peer.common.PeerEnvironment;
+import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
 import dev.rafthttp.tls.PeerTls;
 import java.net.InetAddress;
@@ -335,7 +335,7 @@ final class PeerTable implements PeerRegistry {
         headers.advertise(urls);
     }
 
-    /** See {@link dev.rafthttp.internal.peer.common.LocalNode#replace}. */
+    /** See {@link dev.rafthttp.internal.node.LocalNode#replace}. */
     void replaceNode(@Nullable RaftCallback next) {
         environment.node().replace(next);
         peers.values().forEach(each -> each.nodeReplaced(isRunning()));

@@ -2,7 +2,7 @@ package dev.rafthttp.internal.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.peer.common.Incarnation;
+import dev.rafthttp.internal.protocol.Incarnation;
 import java.net.InetAddress;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -2,11 +2,10 @@ package dev.rafthttp.internal.client;
 
 import static dev.rafthttp.internal.client.Transports.config;
 import static org.awaitility.Awaitility.await;
-
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.internal.node.RelayHooks;
 import java.time.Duration;
 import java.util.List;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;

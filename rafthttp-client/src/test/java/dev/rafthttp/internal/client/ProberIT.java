@@ -6,13 +6,12 @@ import static dev.rafthttp.internal.client.Transports.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
-
 import dev.rafthttp.Dialect;
 import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedPoster;
+import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.SocketException;

@@ -2,7 +2,7 @@ package dev.rafthttp.internal.client;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.config.RelayHooks;
+import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;

@@ -1,12 +1,11 @@
 package dev.rafthttp.internal.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.rafthttp.Dialect;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
+import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
 import java.net.URI;

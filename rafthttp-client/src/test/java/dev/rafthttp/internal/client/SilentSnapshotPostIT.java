@@ -4,11 +4,10 @@ import static dev.rafthttp.internal.client.ScriptedPeer.POST;
 import static dev.rafthttp.internal.client.Transports.REMOTE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-
 import dev.rafthttp.Lane;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.TestConfig;
-import dev.rafthttp.internal.peer.common.Incarnation;
+import dev.rafthttp.internal.protocol.Incarnation;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;

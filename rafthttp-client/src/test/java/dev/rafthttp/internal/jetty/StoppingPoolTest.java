@@ -2,11 +2,10 @@ package dev.rafthttp.internal.jetty;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestConfig;
-import dev.rafthttp.internal.config.RelayHooks;
+import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.Timeouts;

@@ -2,11 +2,11 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.concurrent.Mailbox;
-import dev.rafthttp.internal.peer.common.Incarnation;
-import dev.rafthttp.internal.peer.common.RestartDetector;
+import dev.rafthttp.internal.link.RestartDetector;
 import dev.rafthttp.internal.peer.receive.DuplicateMemberDetector;
 import dev.rafthttp.internal.peer.receive.StreamOrigin;
 import dev.rafthttp.internal.peer.send.Pipeline;
+import dev.rafthttp.internal.protocol.Incarnation;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

@@ -2,7 +2,7 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.peer.common.Incarnation;
+import dev.rafthttp.internal.protocol.Incarnation;
 import java.net.InetAddress;
 import java.net.URI;
 import java.util.List;

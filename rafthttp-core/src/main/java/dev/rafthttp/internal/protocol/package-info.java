@@ -1,4 +1,4 @@
-/** Wire protocol constants, error responses and message validation. */
+/** What is on the wire: the headers, records and rules of the peer protocol. */
 @NullMarked
 package dev.rafthttp.internal.protocol;
 

@@ -2,8 +2,8 @@ package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.internal.codec.BlockEncoder;
 import dev.rafthttp.internal.codec.CompressionPolicy;
+import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
-import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.spi.Compression;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.SnapshotSource;
-import dev.rafthttp.internal.callback.GuardedSource;
 import dev.rafthttp.internal.concurrent.LimitedExecutor;
 import dev.rafthttp.internal.log.Failures;
 import java.io.EOFException;

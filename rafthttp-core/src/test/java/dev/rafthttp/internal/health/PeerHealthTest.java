@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.StreamType;
@@ -12,8 +11,8 @@ import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.events.InternalEvent;
-import dev.rafthttp.internal.peer.common.PeerEvents;
-import dev.rafthttp.internal.peer.common.PendingEvents;
+import dev.rafthttp.internal.link.PeerEvents;
+import dev.rafthttp.internal.link.PendingEvents;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.spi.PeerEvent;

@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.CountedDeflate;
@@ -9,13 +8,13 @@ import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.fixture.TestStatuses;
-import dev.rafthttp.internal.peer.common.Acknowledgement;
-import dev.rafthttp.internal.peer.common.Batch;
-import dev.rafthttp.internal.peer.common.Extensions;
 import dev.rafthttp.internal.peer.receive.BatchReceiver;
 import dev.rafthttp.internal.peer.receive.InboundStream;
 import dev.rafthttp.internal.peer.receive.StreamReceiver;
 import dev.rafthttp.internal.peer.send.OutboundStream;
+import dev.rafthttp.internal.protocol.Acknowledgement;
+import dev.rafthttp.internal.protocol.Batch;
+import dev.rafthttp.internal.protocol.Extensions;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;

@@ -2,7 +2,6 @@ package dev.rafthttp.internal.peer;
 
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
@@ -13,11 +12,11 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.fixture.ScriptedSink;
-import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.peer.common.PeerEnvironment;
-import dev.rafthttp.internal.peer.common.StreamLimits;
+import dev.rafthttp.internal.link.PeerEnvironment;
+import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.peer.send.OutboundStream;
+import dev.rafthttp.internal.protocol.StreamLimits;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;

@@ -8,7 +8,6 @@ import static dev.rafthttp.internal.peer.PeerHarness.ID;
 import static dev.rafthttp.internal.peer.PeerHarness.writtenTo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
-
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
@@ -23,8 +22,8 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.peer.common.StreamLimits;
 import dev.rafthttp.internal.peer.send.OutboundStream;
+import dev.rafthttp.internal.protocol.StreamLimits;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.LogLines;

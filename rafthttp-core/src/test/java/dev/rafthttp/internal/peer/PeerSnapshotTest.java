@@ -3,7 +3,6 @@ package dev.rafthttp.internal.peer;
 import static dev.rafthttp.internal.peer.PeerHarness.ID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
@@ -20,7 +19,7 @@ import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.memory.MemoryBudget;
-import dev.rafthttp.internal.peer.common.Extensions;
+import dev.rafthttp.internal.protocol.Extensions;
 import dev.rafthttp.internal.snapshot.SnapshotLimits;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;

@@ -3,16 +3,15 @@ package dev.rafthttp.internal.peer;
 import static dev.rafthttp.fixture.TestMessages.proposal;
 import static dev.rafthttp.fixture.TestMessages.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.peer.common.Incarnation;
 import dev.rafthttp.internal.peer.receive.StreamOrigin;
 import dev.rafthttp.internal.peer.send.OutboundStream;
+import dev.rafthttp.internal.protocol.Incarnation;
 import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

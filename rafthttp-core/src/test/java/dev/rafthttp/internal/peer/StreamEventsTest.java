@@ -3,16 +3,15 @@ package dev.rafthttp.internal.peer;
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedPoster;
-import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.peer.common.PeerEnvironment;
+import dev.rafthttp.internal.link.PeerEnvironment;
+import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.peer.receive.InboundStream;
 import dev.rafthttp.internal.peer.receive.StreamReceiver;
 import dev.rafthttp.spi.PeerEvent;

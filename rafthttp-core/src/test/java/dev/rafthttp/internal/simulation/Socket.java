@@ -2,10 +2,10 @@ package dev.rafthttp.internal.simulation;
 
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.error.CorruptFrameException;
-import dev.rafthttp.internal.peer.common.Incarnation;
-import dev.rafthttp.internal.peer.common.StreamSink;
+import dev.rafthttp.internal.link.StreamSink;
 import dev.rafthttp.internal.peer.receive.InboundStream;
 import dev.rafthttp.internal.peer.receive.StreamReceiver;
+import dev.rafthttp.internal.protocol.Incarnation;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

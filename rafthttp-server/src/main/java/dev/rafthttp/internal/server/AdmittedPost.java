@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.node.LocalNode.Attachment;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.common.LocalNode.Attachment;
 import java.util.Optional;
 
 /**

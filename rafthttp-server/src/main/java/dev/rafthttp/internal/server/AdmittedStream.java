@@ -4,8 +4,8 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Direction;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.node.LocalNode.Attachment;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.common.LocalNode.Attachment;
 import dev.rafthttp.internal.peer.receive.BatchReceiver;
 import org.jspecify.annotations.Nullable;
 

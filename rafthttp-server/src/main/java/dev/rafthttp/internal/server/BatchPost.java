@@ -1,12 +1,12 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.memory.Quota;
-import dev.rafthttp.internal.peer.common.Acknowledgement;
-import dev.rafthttp.internal.peer.common.Batch;
-import dev.rafthttp.internal.peer.common.Batch.Position;
-import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import dev.rafthttp.internal.peer.receive.BatchReceiver;
+import dev.rafthttp.internal.protocol.Acknowledgement;
+import dev.rafthttp.internal.protocol.Batch;
+import dev.rafthttp.internal.protocol.Batch.Position;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import jakarta.servlet.AsyncContext;

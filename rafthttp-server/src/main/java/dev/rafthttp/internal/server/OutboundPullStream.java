@@ -2,9 +2,9 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.peer.common.Incarnation;
-import dev.rafthttp.internal.peer.common.StreamSink;
-import dev.rafthttp.internal.peer.common.StreamSink.WriteCompletion;
+import dev.rafthttp.internal.link.StreamSink;
+import dev.rafthttp.internal.link.StreamSink.WriteCompletion;
+import dev.rafthttp.internal.protocol.Incarnation;
 import jakarta.servlet.AsyncContext;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicReference;

@@ -2,7 +2,7 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.concurrent.LimitedExecutor;
 import dev.rafthttp.internal.jetty.ContentReader;
-import dev.rafthttp.internal.peer.common.PeerEnvironment;
+import dev.rafthttp.internal.link.PeerEnvironment;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;

@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.node.LocalNode;
+import dev.rafthttp.internal.node.LocalNode.Attachment;
 import dev.rafthttp.internal.peer.PeerRegistry;
-import dev.rafthttp.internal.peer.common.LocalNode;
-import dev.rafthttp.internal.peer.common.LocalNode.Attachment;
 import dev.rafthttp.internal.peer.receive.RequestHistory;
 import dev.rafthttp.internal.peer.receive.RequestId;
 import dev.rafthttp.internal.protocol.Protocol;

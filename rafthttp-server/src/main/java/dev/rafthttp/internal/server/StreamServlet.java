@@ -1,14 +1,14 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.Direction;
-import dev.rafthttp.internal.config.RelayHooks.StreamRequest;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.events.InternalEvent;
+import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.memory.Quota;
-import dev.rafthttp.internal.peer.common.Batch;
-import dev.rafthttp.internal.peer.common.Extensions;
-import dev.rafthttp.internal.peer.common.PeerEnvironment;
+import dev.rafthttp.internal.node.RelayHooks.StreamRequest;
+import dev.rafthttp.internal.protocol.Batch;
+import dev.rafthttp.internal.protocol.Extensions;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.AdmittedStream.NewStream;
 import dev.rafthttp.internal.server.AdmittedStream.NextBatch;

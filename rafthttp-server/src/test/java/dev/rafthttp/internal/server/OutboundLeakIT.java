@@ -2,12 +2,11 @@ package dev.rafthttp.internal.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-
 import com.sun.management.UnixOperatingSystemMXBean;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.config.RelayHooks;
+import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;

@@ -7,16 +7,15 @@ import static dev.rafthttp.internal.server.SnapshotPosts.snapshot;
 import static dev.rafthttp.internal.server.SnapshotPosts.withLength;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.fixture.TestReceiver;
-import dev.rafthttp.internal.config.RelayHooks;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.IncompatibleVersionException;
+import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.internal.server.DialingPeer.Response;

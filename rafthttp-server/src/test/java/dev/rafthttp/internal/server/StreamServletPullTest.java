@@ -2,7 +2,6 @@ package dev.rafthttp.internal.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
@@ -17,7 +16,7 @@ import dev.rafthttp.fixture.StreamBodies;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.MessageEncoder;
-import dev.rafthttp.internal.config.RelayHooks;
+import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.internal.server.DialingPeer.Response;

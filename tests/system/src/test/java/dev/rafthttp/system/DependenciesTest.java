@@ -11,7 +11,14 @@ import static dev.rafthttp.system.ShippedModule.in;
 
 import dev.rafthttp.internal.client.PeerControl;
 import dev.rafthttp.internal.health.RaftReports;
+import dev.rafthttp.internal.node.LocalNode;
+import dev.rafthttp.internal.protocol.Acknowledgement;
+import dev.rafthttp.internal.protocol.Batch;
+import dev.rafthttp.internal.protocol.Extensions;
+import dev.rafthttp.internal.protocol.Incarnation;
+import dev.rafthttp.internal.protocol.StreamLimits;
 import dev.rafthttp.internal.server.TransportInternals;
+import dev.rafthttp.internal.snapshot.GuardedSource;
 import dev.rafthttp.internal.snapshot.SnapshotRejectedException;
 import dev.rafthttp.internal.snapshot.StagedSnapshot;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
@@ -42,14 +49,23 @@ class DependenciesTest {
                 .dependOnClassesThat(resideInAnyPackage(
                                 "dev.rafthttp.internal.client..",
                                 "dev.rafthttp.internal.health..",
+                                "dev.rafthttp.internal.link..",
                                 "dev.rafthttp.internal.peer..",
                                 "dev.rafthttp.internal.server..",
                                 "dev.rafthttp.internal.snapshot..",
                                 "dev.rafthttp.internal.stats..")
+                        .or(belongToAnyOf(
+                                Acknowledgement.class,
+                                Batch.class,
+                                Extensions.class,
+                                Incarnation.class,
+                                LocalNode.class,
+                                StreamLimits.class))
                         .and(not(belongToAnyOf(
                                 TransportInternals.class,
                                 PeerControl.class,
                                 RaftReports.class,
+                                GuardedSource.class,
                                 StagingDirectory.class,
                                 StagedSnapshot.class,
                                 SnapshotRejectedException.class))))

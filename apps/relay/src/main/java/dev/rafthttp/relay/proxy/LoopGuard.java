@@ -3,7 +3,7 @@ package dev.rafthttp.relay.proxy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.http.Rejections;
 import dev.rafthttp.internal.log.RateLimitedLogger;
-import dev.rafthttp.internal.peer.common.Incarnation;
+import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.protocol.Protocol;
 import java.util.function.Predicate;
 import org.eclipse.jetty.http.HttpHeader;

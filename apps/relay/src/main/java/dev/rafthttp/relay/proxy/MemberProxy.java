@@ -13,7 +13,7 @@ import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.peer.common.Incarnation;
+import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.StagingDirectory;
 import dev.rafthttp.raftpb.Message;

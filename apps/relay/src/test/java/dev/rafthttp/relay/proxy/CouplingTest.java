@@ -1,15 +1,14 @@
 package dev.rafthttp.relay.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.VirtualScheduler;
-import dev.rafthttp.internal.config.RelayHooks.StreamRequest;
 import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.node.RelayHooks.StreamRequest;
 import dev.rafthttp.relay.fixture.Relays;
 import java.time.Duration;
 import java.util.ArrayList;

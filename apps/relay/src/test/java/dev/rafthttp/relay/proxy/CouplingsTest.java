@@ -1,7 +1,6 @@
 package dev.rafthttp.relay.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
@@ -11,13 +10,13 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.client.PeerControl;
-import dev.rafthttp.internal.config.RelayHooks;
-import dev.rafthttp.internal.config.RelayHooks.StreamRequest;
 import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
+import dev.rafthttp.internal.node.RelayHooks;
+import dev.rafthttp.internal.node.RelayHooks.StreamRequest;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.spi.PeerEvent;

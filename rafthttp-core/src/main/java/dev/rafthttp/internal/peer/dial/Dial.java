@@ -5,7 +5,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.peer.common.DialedStream;
+import dev.rafthttp.internal.link.DialedStream;
 import java.net.URI;
 import java.util.LinkedHashMap;
 import java.util.Map;

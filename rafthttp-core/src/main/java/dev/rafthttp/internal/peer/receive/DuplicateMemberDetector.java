@@ -2,7 +2,7 @@ package dev.rafthttp.internal.peer.receive;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.peer.common.Incarnation;
+import dev.rafthttp.internal.protocol.Incarnation;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;

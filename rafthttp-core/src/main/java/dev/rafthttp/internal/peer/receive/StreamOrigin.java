@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.peer.receive;
 
-import dev.rafthttp.internal.peer.common.Incarnation;
+import dev.rafthttp.internal.protocol.Incarnation;
 import org.jspecify.annotations.Nullable;
 
 /**

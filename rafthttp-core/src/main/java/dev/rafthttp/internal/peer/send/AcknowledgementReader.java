@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.peer.send;
 
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.peer.common.Acknowledgement;
-import dev.rafthttp.internal.peer.common.Extensions;
+import dev.rafthttp.internal.protocol.Acknowledgement;
+import dev.rafthttp.internal.protocol.Extensions;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 

@@ -4,7 +4,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.internal.concurrent.Invariants;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.log.LogText;
-import dev.rafthttp.internal.peer.common.Acknowledgement;
+import dev.rafthttp.internal.protocol.Acknowledgement;
 import dev.rafthttp.internal.stats.PeerStats;
 
 /** Counts the sent, written and acknowledged messages of one stream. Owned by the lane's mailbox. */

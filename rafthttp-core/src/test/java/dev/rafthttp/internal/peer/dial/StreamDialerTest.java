@@ -2,17 +2,16 @@ package dev.rafthttp.internal.peer.dial;
 
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.link.DialedStream;
+import dev.rafthttp.internal.link.UrlPicker;
 import dev.rafthttp.internal.peer.PeerHarness;
 import dev.rafthttp.internal.peer.PeerParts;
-import dev.rafthttp.internal.peer.common.DialedStream;
-import dev.rafthttp.internal.peer.common.Incarnation;
-import dev.rafthttp.internal.peer.common.UrlPicker;
+import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.testkit.LogLines;

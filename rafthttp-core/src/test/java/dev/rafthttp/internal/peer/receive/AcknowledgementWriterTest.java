@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.peer.receive;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedInbound;
@@ -9,9 +8,9 @@ import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.link.StreamSink;
 import dev.rafthttp.internal.peer.PeerHarness;
 import dev.rafthttp.internal.peer.PeerParts;
-import dev.rafthttp.internal.peer.common.StreamSink;
 import dev.rafthttp.testkit.ExpectedErrors;
 import java.io.IOException;
 import java.nio.ByteBuffer;

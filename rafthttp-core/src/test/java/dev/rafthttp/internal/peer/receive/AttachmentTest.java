@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.peer.receive;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -11,11 +10,11 @@ import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.internal.link.PeerEnvironment;
+import dev.rafthttp.internal.node.LocalNode.Attachment;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerHarness;
 import dev.rafthttp.internal.peer.PeerParts;
-import dev.rafthttp.internal.peer.common.LocalNode.Attachment;
-import dev.rafthttp.internal.peer.common.PeerEnvironment;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

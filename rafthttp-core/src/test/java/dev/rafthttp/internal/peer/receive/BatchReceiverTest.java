@@ -2,15 +2,14 @@ package dev.rafthttp.internal.peer.receive;
 
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.internal.peer.PeerHarness;
 import dev.rafthttp.internal.peer.PeerParts;
-import dev.rafthttp.internal.peer.common.Batch;
-import dev.rafthttp.internal.peer.common.Batch.Position;
-import dev.rafthttp.internal.peer.common.Extensions;
+import dev.rafthttp.internal.protocol.Batch;
+import dev.rafthttp.internal.protocol.Batch.Position;
+import dev.rafthttp.internal.protocol.Extensions;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,9 +1,8 @@
 package dev.rafthttp.internal.peer.receive;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.peer.common.Incarnation;
+import dev.rafthttp.internal.protocol.Incarnation;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.Map;

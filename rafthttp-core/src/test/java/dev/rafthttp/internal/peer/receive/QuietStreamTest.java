@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.peer.receive;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.rafthttp.Envelope;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.PeerFixture;
@@ -16,10 +15,10 @@ import dev.rafthttp.internal.codec.MsgAppV2Encoder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.PeerHarness;
 import dev.rafthttp.internal.peer.PeerParts;
-import dev.rafthttp.internal.peer.common.Acknowledgement;
-import dev.rafthttp.internal.peer.common.Extensions;
-import dev.rafthttp.internal.peer.common.StreamLimits;
 import dev.rafthttp.internal.peer.send.OutboundStream;
+import dev.rafthttp.internal.protocol.Acknowledgement;
+import dev.rafthttp.internal.protocol.Extensions;
+import dev.rafthttp.internal.protocol.StreamLimits;
 import dev.rafthttp.raftpb.Message;
 import java.nio.ByteBuffer;
 import java.time.Duration;

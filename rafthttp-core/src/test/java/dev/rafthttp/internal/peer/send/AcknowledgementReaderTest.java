@@ -2,9 +2,8 @@ package dev.rafthttp.internal.peer.send;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
-import dev.rafthttp.internal.peer.common.Acknowledgement;
-import dev.rafthttp.internal.peer.common.Extensions;
+import dev.rafthttp.internal.protocol.Acknowledgement;
+import dev.rafthttp.internal.protocol.Extensions;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

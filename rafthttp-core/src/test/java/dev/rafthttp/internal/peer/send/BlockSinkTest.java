@@ -1,17 +1,16 @@
 package dev.rafthttp.internal.peer.send;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.fixture.ScriptedSink;
+import dev.rafthttp.internal.link.PeerEnvironment;
+import dev.rafthttp.internal.link.StreamSink;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerHarness;
-import dev.rafthttp.internal.peer.common.Extensions;
-import dev.rafthttp.internal.peer.common.PeerEnvironment;
-import dev.rafthttp.internal.peer.common.StreamSink;
+import dev.rafthttp.internal.protocol.Extensions;
 import dev.rafthttp.spi.Compression;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -16,7 +16,7 @@ import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.peer.common.UrlPicker;
+import dev.rafthttp.internal.link.UrlPicker;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.raftpb.Message;

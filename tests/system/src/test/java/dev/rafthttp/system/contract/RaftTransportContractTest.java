@@ -488,7 +488,7 @@ class RaftTransportContractTest {
     void shouldKeepMessagesForRaftThreadWhileExecutorIsFull(boolean runsInCaller) throws InterruptedException {
         ThreadPoolExecutor executor = bounded(
                 runsInCaller ? new ThreadPoolExecutor.CallerRunsPolicy() : new ThreadPoolExecutor.AbortPolicy());
-        try (LogLines log = LogLines.named("dev.rafthttp.internal.callback")) {
+        try (LogLines log = LogLines.named("dev.rafthttp.internal.node")) {
             startPair(executor);
             follower.raft = envelope -> ACCEPTED;
             executor.getQueue().put(disk::join);
