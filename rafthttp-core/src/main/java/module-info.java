@@ -83,6 +83,13 @@ module dev.rafthttp.core {
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.snapshot to
             dev.rafthttp.client,
+            dev.rafthttp.server;
+    exports dev.rafthttp.internal.snapshot.receive to
+            dev.rafthttp.client,
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
+    exports dev.rafthttp.internal.snapshot.send to
+            dev.rafthttp.client,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.stats to

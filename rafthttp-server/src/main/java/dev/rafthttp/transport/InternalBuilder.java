@@ -5,7 +5,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.server.TransportInternals;
-import dev.rafthttp.internal.snapshot.StagingDirectory;
+import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 
 /** Extends the builder with internal settings. */
 final class InternalBuilder extends JettyRaftTransport.Builder implements TransportInternals.Builder {

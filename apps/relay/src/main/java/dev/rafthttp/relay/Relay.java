@@ -12,7 +12,7 @@ import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.admin.state.SnapshotSpace;
 import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.internal.concurrent.Interrupts;
-import dev.rafthttp.internal.snapshot.StagingDirectory;
+import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import dev.rafthttp.relay.discovery.MemberListClient;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.RelayMember;

@@ -2,7 +2,6 @@ package dev.rafthttp.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.api.Instruments;
@@ -11,7 +10,7 @@ import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.fixture.TestReceiver;
-import dev.rafthttp.internal.snapshot.StagingDirectory;
+import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.RelayMember;

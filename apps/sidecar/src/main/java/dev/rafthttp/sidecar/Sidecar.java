@@ -20,7 +20,7 @@ import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.server.TransportInternals;
-import dev.rafthttp.internal.snapshot.StagingDirectory;
+import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.sidecar.events.NodeEvents;
 import dev.rafthttp.sidecar.events.SendFailures;

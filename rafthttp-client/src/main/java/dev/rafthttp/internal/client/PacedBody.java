@@ -2,7 +2,7 @@ package dev.rafthttp.internal.client;
 
 import dev.rafthttp.internal.io.Buffers;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.snapshot.Pacer;
+import dev.rafthttp.internal.snapshot.send.Pacer;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;

@@ -15,7 +15,7 @@ import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.protocol.Incarnation;
-import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
+import dev.rafthttp.internal.snapshot.send.SnapshotRateLimiter;
 import dev.rafthttp.tls.PeerTls;
 import java.net.InetAddress;
 import java.net.URI;

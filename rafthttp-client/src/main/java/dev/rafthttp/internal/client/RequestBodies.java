@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.client;
 
 import dev.rafthttp.internal.io.Buffers;
-import dev.rafthttp.internal.snapshot.BodyWriter;
+import dev.rafthttp.internal.snapshot.send.BodyWriter;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -4,11 +4,10 @@ import static dev.rafthttp.internal.client.ScriptedPeer.POST;
 import static dev.rafthttp.internal.client.Transports.REMOTE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-
 import com.google.protobuf.ByteString;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
+import dev.rafthttp.internal.snapshot.send.SnapshotRateLimiter;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -29,7 +29,7 @@ import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.node.RelayHooks;
-import dev.rafthttp.internal.snapshot.SnapshotRateLimiter;
+import dev.rafthttp.internal.snapshot.send.SnapshotRateLimiter;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.ExpectedErrors;
 import java.io.ByteArrayInputStream;

@@ -1,6 +1,6 @@
 /**
- * Snapshot transfer: queueing, rate limiting and both ends of a resumable upload. HTTP and time are injected, so the
- * same code runs on Jetty and in the simulation.
+ * The protocol of a resumable upload, which {@code send} and {@code receive} share. Both are given their HTTP and their
+ * time, so the same code runs on Jetty and in the simulation.
  */
 @NullMarked
 package dev.rafthttp.internal.snapshot;

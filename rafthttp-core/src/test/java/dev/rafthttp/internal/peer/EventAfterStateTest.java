@@ -17,6 +17,7 @@ import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.peer.send.OutboundStream;
 import dev.rafthttp.internal.protocol.StreamLimits;
+import dev.rafthttp.internal.snapshot.send.SnapshotDelivery;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;

@@ -21,6 +21,7 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.protocol.Extensions;
 import dev.rafthttp.internal.snapshot.SnapshotLimits;
+import dev.rafthttp.internal.snapshot.send.SnapshotDelivery;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.Map;

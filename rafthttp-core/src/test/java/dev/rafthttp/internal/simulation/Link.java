@@ -14,7 +14,7 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.dial.Dialers;
-import dev.rafthttp.internal.snapshot.SnapshotSender;
+import dev.rafthttp.internal.snapshot.send.SnapshotSender;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;

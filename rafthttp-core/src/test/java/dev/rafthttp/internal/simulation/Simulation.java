@@ -15,7 +15,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.TestMessages;
-import dev.rafthttp.internal.snapshot.Uploads;
+import dev.rafthttp.internal.snapshot.receive.Uploads;
 import dev.rafthttp.testkit.Seed;
 import java.time.Duration;
 import java.util.ArrayList;

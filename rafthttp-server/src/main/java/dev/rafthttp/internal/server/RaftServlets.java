@@ -6,7 +6,7 @@ import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.snapshot.Uploads;
+import dev.rafthttp.internal.snapshot.receive.Uploads;
 import dev.rafthttp.internal.tls.TlsReloader;
 import jakarta.servlet.http.HttpServlet;
 import java.util.Optional;

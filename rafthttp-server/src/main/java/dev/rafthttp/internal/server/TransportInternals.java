@@ -8,7 +8,7 @@ import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.node.RelayHooks;
-import dev.rafthttp.internal.snapshot.StagingDirectory;
+import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import java.time.Instant;
 import java.util.Optional;
 

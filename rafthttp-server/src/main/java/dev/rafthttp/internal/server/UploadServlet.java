@@ -13,7 +13,7 @@ import dev.rafthttp.internal.snapshot.UploadResponse;
 import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
 import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import dev.rafthttp.internal.snapshot.UploadResponse.Status;
-import dev.rafthttp.internal.snapshot.Uploads;
+import dev.rafthttp.internal.snapshot.receive.Uploads;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;

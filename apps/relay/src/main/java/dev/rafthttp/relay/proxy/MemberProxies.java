@@ -13,7 +13,7 @@ import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.server.TransportInternals;
-import dev.rafthttp.internal.snapshot.StagingDirectory;
+import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.transport.JettyRaftTransport;

@@ -15,7 +15,7 @@ import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.server.TransportInternals;
-import dev.rafthttp.internal.snapshot.StagingDirectory;
+import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.forwarding.Forwarder;
 import dev.rafthttp.relay.forwarding.PeerPaths;

@@ -2,7 +2,7 @@ package dev.rafthttp.sidecar.session;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.SnapshotSource;
-import dev.rafthttp.internal.snapshot.StagedSnapshot;
+import dev.rafthttp.internal.snapshot.receive.StagedSnapshot;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletionStage;

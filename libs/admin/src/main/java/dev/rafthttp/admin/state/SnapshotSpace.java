@@ -4,7 +4,7 @@ import dev.rafthttp.admin.diagnosis.Diagnosis;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
-import dev.rafthttp.internal.snapshot.StagingDirectory;
+import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.model.registry.Collector;
 import java.io.IOException;

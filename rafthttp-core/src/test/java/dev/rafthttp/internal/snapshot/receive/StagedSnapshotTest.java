@@ -1,0 +1,112 @@
+package dev.rafthttp.internal.snapshot.receive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
+import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.testkit.FileOperation;
+import dev.rafthttp.testkit.FileOperation.Kind;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the durability and the space limit of a snapshot that arrives in a single request. */
+class StagedSnapshotTest {
+    private static final int QUOTA = 200_000;
+
+    @TempDir
+    private Path root;
+
+    private StagingDirectory directory;
+    private StagedSnapshot staged;
+
+    @BeforeEach
+    void stage() throws IOException {
+        directory = new StagingDirectory(new FileSnapshotStore(root, QUOTA));
+        staged = directory.stage();
+    }
+
+    @AfterEach
+    void discard() {
+        staged.discard();
+    }
+
+    @Test
+    void shouldSyncFileAfterLastWrite() throws IOException {
+        List<FileOperation> operations = FileOperation.record(root, () -> write(100_000, 0));
+
+        assertThat(operations)
+                .endsWith(new FileOperation(Kind.WRITE, staged.file()), FileOperation.sync(staged.file()));
+    }
+
+    @Test
+    void shouldWriteNextStrideDuringSyncAndRunSyncsThatExecutorDoesNotStart() throws IOException {
+        StagedSnapshot large = new StagingDirectory(new FileSnapshotStore(root)).stage();
+        byte[] data = new byte[(int) (2 * StagingDirectory.STRIDE_BYTES) + 1];
+        List<Runnable> queued = new ArrayList<>();
+
+        List<FileOperation> operations =
+                FileOperation.record(root, () -> large.write(new ByteArrayInputStream(data), data.length, queued::add));
+
+        FileOperation write = new FileOperation(Kind.WRITE, large.file());
+        FileOperation sync = FileOperation.sync(large.file());
+        assertThat(queued).hasSize(2);
+        assertThat(operations).endsWith(write, sync, write, sync, sync);
+        assertThat(large.file()).hasSize(data.length);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, QUOTA})
+    void shouldAcceptDataThatFillsQuota(long announced) throws IOException {
+        write(QUOTA, announced);
+
+        assertThat(staged.file()).hasSize(QUOTA);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, 1})
+    void shouldStopAtQuotaWhenSizeIsUnknownOrUnderstated(long announced) throws IOException {
+        assertThatThrownBy(() -> write(QUOTA + 1, announced)).isInstanceOf(SnapshotRejectedException.class);
+
+        assertThat(Files.size(staged.file())).isLessThanOrEqualTo(QUOTA);
+    }
+
+    @Test
+    void shouldReclaimPartialFileOnlyWhenThatMakesRoom() throws IOException {
+        Path partial = Files.write(directory.pathOf(new MemberId(2), new Offer(0, 0, 1, 1, 0, false)), new byte[100]);
+
+        assertThatThrownBy(() -> staged.create(QUOTA + 1))
+                .hasMessageEndingWith((QUOTA + 1) + " more bytes needed, " + QUOTA + " available");
+        staged.create(QUOTA - 100);
+        assertThat(partial).exists();
+
+        directory.reserve(QUOTA);
+        assertThat(partial).doesNotExist();
+    }
+
+    @Test
+    void shouldKeepFileUntilItIsDiscarded() throws IOException {
+        write(100, 100);
+
+        directory.deleteExpired(Instant.now().plus(StagingDirectory.MAX_AGE.multipliedBy(2)));
+        assertThat(staged.file()).exists();
+        staged.discard();
+
+        assertThat(root).isEmptyDirectory();
+    }
+
+    private void write(int bytes, long announced) throws IOException {
+        staged.write(new ByteArrayInputStream(new byte[bytes]), announced, Runnable::run);
+    }
+}
