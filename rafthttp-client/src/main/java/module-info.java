@@ -7,6 +7,6 @@ module dev.rafthttp.client {
 
     exports dev.rafthttp.internal.client to
             dev.rafthttp.server;
-    exports dev.rafthttp.internal.jetty to
+    exports dev.rafthttp.internal.runtime to
             dev.rafthttp.server;
 }

@@ -9,7 +9,6 @@ import static dev.rafthttp.internal.client.Transports.heartbeat;
 import static dev.rafthttp.internal.client.Transports.pullConfig;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-
 import dev.rafthttp.Direction;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
@@ -18,7 +17,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.internal.runtime.TransportRuntime;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;

@@ -2,12 +2,11 @@ package dev.rafthttp.internal.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.internal.runtime.TransportRuntime;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import org.eclipse.jetty.client.HttpClient;

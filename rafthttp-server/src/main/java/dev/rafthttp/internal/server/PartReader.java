@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.error.MemoryLimitException;
-import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.runtime.ContentReader;
 import dev.rafthttp.internal.snapshot.UploadResponse;
 import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import java.nio.ByteBuffer;

@@ -4,9 +4,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.jetty.FallbackPool;
+import dev.rafthttp.internal.runtime.FallbackPool;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,9 +1,8 @@
 package dev.rafthttp.admin.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.rafthttp.admin.config.ApiSettings;
-import dev.rafthttp.internal.jetty.FallbackPool;
+import dev.rafthttp.internal.runtime.FallbackPool;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;

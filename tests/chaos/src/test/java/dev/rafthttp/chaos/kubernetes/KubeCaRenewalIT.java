@@ -3,7 +3,6 @@ package dev.rafthttp.chaos.kubernetes;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
@@ -44,7 +43,7 @@ class KubeCaRenewalIT {
 
     private final KubeManifests manifests = KubeManifests.of(KubeManifests.OVERLAYS.resolve("tls"));
     private final LogLines reloads = LogLines.named("dev.rafthttp.internal.tls.TlsReloader");
-    private final LogLines distrusted = LogLines.named("dev.rafthttp.internal.jetty.TrustSweep");
+    private final LogLines distrusted = LogLines.named("dev.rafthttp.internal.runtime.TrustSweep");
     private final TestCa ca = new TestCa("rafthttp-peers");
 
     /** The data of each object in the API server, by kind and name. */

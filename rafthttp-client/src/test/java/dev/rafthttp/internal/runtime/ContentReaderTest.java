@@ -1,7 +1,6 @@
-package dev.rafthttp.internal.jetty;
+package dev.rafthttp.internal.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.rafthttp.testkit.ManualExecutor;
 import java.io.EOFException;
 import java.io.IOException;

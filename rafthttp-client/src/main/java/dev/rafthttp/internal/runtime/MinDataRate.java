@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.jetty;
+package dev.rafthttp.internal.runtime;
 
 import dev.rafthttp.AccessLimits;
 import java.io.IOException;

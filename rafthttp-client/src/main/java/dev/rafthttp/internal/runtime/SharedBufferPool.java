@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.jetty;
+package dev.rafthttp.internal.runtime;
 
 import dev.rafthttp.internal.memory.MemoryBudget;
 import org.eclipse.jetty.io.ArrayByteBufferPool;

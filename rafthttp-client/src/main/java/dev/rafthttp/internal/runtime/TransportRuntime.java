@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.jetty;
+package dev.rafthttp.internal.runtime;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.RaftCallback;

@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.jetty;
+package dev.rafthttp.internal.runtime;
 
 import dev.rafthttp.internal.concurrent.IoThread;
 import java.io.IOException;
