@@ -3,6 +3,7 @@ package dev.rafthttp.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+
 import dev.rafthttp.internal.concurrent.Mailbox;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;

@@ -2,6 +2,7 @@ package dev.rafthttp.spi;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.io.SafeFiles;
 import java.io.IOException;

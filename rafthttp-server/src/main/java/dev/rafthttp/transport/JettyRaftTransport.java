@@ -2,6 +2,7 @@ package dev.rafthttp.transport;
 
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
+
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;

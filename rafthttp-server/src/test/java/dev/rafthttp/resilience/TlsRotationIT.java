@@ -2,6 +2,7 @@ package dev.rafthttp.resilience;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;

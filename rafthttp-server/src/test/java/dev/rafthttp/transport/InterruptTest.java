@@ -2,6 +2,7 @@ package dev.rafthttp.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;

@@ -2,6 +2,7 @@ package dev.rafthttp.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.concurrent.SystemScheduler;

@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecarclient;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;

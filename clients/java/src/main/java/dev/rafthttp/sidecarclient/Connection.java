@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecarclient;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;

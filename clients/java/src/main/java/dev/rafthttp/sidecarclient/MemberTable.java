@@ -6,6 +6,7 @@ import static dev.rafthttp.session.Member.Status.STATUS_REMOVED;
 import static dev.rafthttp.session.Member.Status.STATUS_VOTER;
 import static java.util.stream.Collectors.toCollection;
 import static java.util.stream.Collectors.toSet;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;

@@ -4,6 +4,7 @@ import static dev.rafthttp.sidecarclient.Reports.LOG;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;

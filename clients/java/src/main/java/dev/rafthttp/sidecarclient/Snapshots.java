@@ -6,6 +6,7 @@ import static dev.rafthttp.session.ToNode.FrameCase.READY;
 import static dev.rafthttp.session.ToNode.FrameCase.RESULT;
 import static dev.rafthttp.session.ToNode.FrameCase.WAITING;
 import static dev.rafthttp.sidecarclient.Connection.CHUNK_BYTES;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;

@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecarclient;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;

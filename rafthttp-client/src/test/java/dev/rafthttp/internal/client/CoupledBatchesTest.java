@@ -5,6 +5,7 @@ import static dev.rafthttp.internal.client.ScriptedPeer.STREAM_MESSAGE;
 import static dev.rafthttp.internal.client.Transports.REMOTE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import dev.rafthttp.Direction;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback;

@@ -9,6 +9,7 @@ import static dev.rafthttp.internal.client.Transports.heartbeat;
 import static dev.rafthttp.internal.client.Transports.pullConfig;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import dev.rafthttp.Direction;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;

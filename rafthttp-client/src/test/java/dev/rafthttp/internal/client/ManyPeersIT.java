@@ -2,6 +2,7 @@ package dev.rafthttp.internal.client;
 
 import static dev.rafthttp.internal.client.Transports.config;
 import static org.awaitility.Awaitility.await;
+
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.node.RelayHooks;

@@ -4,6 +4,7 @@ import static dev.rafthttp.internal.client.ScriptedPeer.POST;
 import static dev.rafthttp.internal.client.Transports.REMOTE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import com.google.protobuf.ByteString;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotStatus;

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;

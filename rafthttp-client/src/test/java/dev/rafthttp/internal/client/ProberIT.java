@@ -6,6 +6,7 @@ import static dev.rafthttp.internal.client.Transports.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
+
 import dev.rafthttp.Dialect;
 import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.fixture.PeerFixture;

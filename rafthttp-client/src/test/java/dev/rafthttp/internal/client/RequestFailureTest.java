@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.Dialect;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.internal.client.connector.AnyHostClient;

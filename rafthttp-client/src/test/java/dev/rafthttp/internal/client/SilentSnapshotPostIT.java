@@ -4,6 +4,7 @@ import static dev.rafthttp.internal.client.ScriptedPeer.POST;
 import static dev.rafthttp.internal.client.Transports.REMOTE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import dev.rafthttp.Lane;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.TestConfig;

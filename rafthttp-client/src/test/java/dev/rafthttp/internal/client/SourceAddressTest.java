@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.testkit.LogLines;
 import java.net.InetAddress;

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.testkit.ManualExecutor;
 import java.io.EOFException;
 import java.io.IOException;

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.runtime;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import dev.rafthttp.AccessLimits;
 import java.io.IOException;
 import java.time.Duration;

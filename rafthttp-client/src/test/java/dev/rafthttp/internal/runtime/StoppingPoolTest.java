@@ -2,6 +2,7 @@ package dev.rafthttp.internal.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestConfig;

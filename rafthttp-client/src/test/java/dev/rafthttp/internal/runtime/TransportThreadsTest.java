@@ -2,6 +2,7 @@ package dev.rafthttp.internal.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import dev.rafthttp.testkit.Timeouts;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;

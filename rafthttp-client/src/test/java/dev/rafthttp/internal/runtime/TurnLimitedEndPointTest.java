@@ -2,6 +2,7 @@ package dev.rafthttp.internal.runtime;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.internal.concurrent.IoThread;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;

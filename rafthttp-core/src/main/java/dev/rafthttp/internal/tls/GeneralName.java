@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.tls;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import dev.rafthttp.internal.certificate.CertificateNames;
 import java.net.InetAddress;
 import java.net.UnknownHostException;

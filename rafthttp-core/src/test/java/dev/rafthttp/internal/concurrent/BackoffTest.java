@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.concurrent;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.testkit.Seed;
 import java.util.Random;
 import java.util.stream.LongStream;

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.concurrent;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.testkit.LogLines;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.concurrent;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.ManualExecutor;

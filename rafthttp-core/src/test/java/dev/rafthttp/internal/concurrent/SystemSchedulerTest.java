@@ -2,6 +2,7 @@ package dev.rafthttp.internal.concurrent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import dev.rafthttp.testkit.ExpectedErrors;

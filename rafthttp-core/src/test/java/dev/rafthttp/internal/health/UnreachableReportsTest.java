@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;

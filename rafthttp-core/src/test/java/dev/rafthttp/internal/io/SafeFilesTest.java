@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.io;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.internal.tls.TlsErrors;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;

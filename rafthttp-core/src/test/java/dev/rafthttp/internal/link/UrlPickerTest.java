@@ -2,6 +2,7 @@ package dev.rafthttp.internal.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import java.net.URI;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
+
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import java.io.EOFException;
 import java.io.IOException;

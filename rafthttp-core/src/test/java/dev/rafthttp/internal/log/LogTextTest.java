@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import org.junit.jupiter.api.Test;
 
 class LogTextTest {

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.testkit.LogLines;
 import java.time.Duration;

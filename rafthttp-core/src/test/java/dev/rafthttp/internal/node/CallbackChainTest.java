@@ -7,6 +7,7 @@ import static dev.rafthttp.raftpb.MessageType.MsgSnap;
 import static dev.rafthttp.raftpb.MessageType.MsgVote;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;

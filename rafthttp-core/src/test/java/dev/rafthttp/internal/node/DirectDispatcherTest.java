@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.CountedDeflate;

@@ -4,6 +4,7 @@ import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static dev.rafthttp.fixture.TestMessages.snapshot;
 import static dev.rafthttp.internal.peer.send.WriterHarness.assertWritten;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;

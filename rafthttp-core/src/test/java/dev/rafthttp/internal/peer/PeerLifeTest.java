@@ -5,6 +5,7 @@ import static dev.rafthttp.fixture.TestMessages.snapshot;
 import static dev.rafthttp.internal.peer.PeerHarness.ID;
 import static dev.rafthttp.internal.peer.PeerHarness.frames;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus;

@@ -8,6 +8,7 @@ import static dev.rafthttp.internal.peer.PeerHarness.ID;
 import static dev.rafthttp.internal.peer.PeerHarness.writtenTo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
+
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;

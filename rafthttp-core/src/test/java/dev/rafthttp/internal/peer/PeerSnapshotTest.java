@@ -3,6 +3,7 @@ package dev.rafthttp.internal.peer;
 import static dev.rafthttp.internal.peer.PeerHarness.ID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;

@@ -3,6 +3,7 @@ package dev.rafthttp.internal.peer;
 import static dev.rafthttp.fixture.TestMessages.proposal;
 import static dev.rafthttp.fixture.TestMessages.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.peer;
 
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;

@@ -3,6 +3,7 @@ package dev.rafthttp.internal.peer;
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;

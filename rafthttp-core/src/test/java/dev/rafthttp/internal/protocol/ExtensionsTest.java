@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;

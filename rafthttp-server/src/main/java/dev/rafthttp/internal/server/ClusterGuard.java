@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.server;
 
 import static dev.rafthttp.internal.log.LogText.quoted;
+
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.link.PeerEnvironment;

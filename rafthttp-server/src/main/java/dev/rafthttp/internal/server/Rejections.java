@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.server;
 
 import static dev.rafthttp.internal.log.LogText.quoted;
+
 import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.http.LingeringClose;

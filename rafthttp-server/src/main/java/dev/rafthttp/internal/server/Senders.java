@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.server;
 
 import static dev.rafthttp.internal.log.LogText.quoted;
+
 import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.http;
 
 import static dev.rafthttp.internal.http.FairConnectorTest.ANY_PORT;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.internal.runtime.FallbackPool;
 import dev.rafthttp.testkit.RawConnection;
 import java.net.URI;

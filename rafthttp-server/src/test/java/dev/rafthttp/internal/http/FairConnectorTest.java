@@ -2,6 +2,7 @@ package dev.rafthttp.internal.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import dev.rafthttp.internal.runtime.FallbackPool;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.RawConnection;

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.runtime.FallbackPool;
 import java.io.IOException;

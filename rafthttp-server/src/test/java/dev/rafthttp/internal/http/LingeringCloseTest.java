@@ -2,6 +2,7 @@ package dev.rafthttp.internal.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import dev.rafthttp.internal.runtime.ContentReader;
 import java.io.Closeable;
 import java.io.IOException;

@@ -3,6 +3,7 @@ package dev.rafthttp.internal.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.VirtualScheduler;

@@ -7,6 +7,7 @@ import static dev.rafthttp.internal.http.UnauthenticatedExecutor.THREADS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
+
 import dev.rafthttp.internal.http.UnauthenticatedExecutor.Client;
 import dev.rafthttp.internal.runtime.FallbackPool;
 import dev.rafthttp.testkit.ManualExecutor;

@@ -3,6 +3,7 @@ package dev.rafthttp.internal.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
+
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.protocol.Protocol;

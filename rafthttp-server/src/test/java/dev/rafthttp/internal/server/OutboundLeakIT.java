@@ -2,6 +2,7 @@ package dev.rafthttp.internal.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import com.sun.management.UnixOperatingSystemMXBean;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.internal.link.StreamSink;
 import dev.rafthttp.testkit.Stubs;
 import jakarta.servlet.AsyncContext;

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;

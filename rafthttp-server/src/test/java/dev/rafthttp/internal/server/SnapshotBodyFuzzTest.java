@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;

@@ -7,6 +7,7 @@ import static dev.rafthttp.internal.server.SnapshotPosts.snapshot;
 import static dev.rafthttp.internal.server.SnapshotPosts.withLength;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;

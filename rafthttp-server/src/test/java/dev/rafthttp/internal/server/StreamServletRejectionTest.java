@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;

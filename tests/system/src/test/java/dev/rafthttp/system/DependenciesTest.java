@@ -8,6 +8,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static dev.rafthttp.system.ShippedModule.CLASSES;
 import static dev.rafthttp.system.ShippedModule.in;
+
 import dev.rafthttp.internal.client.PeerControl;
 import dev.rafthttp.internal.health.RaftReports;
 import dev.rafthttp.internal.node.LocalNode;

@@ -1,6 +1,7 @@
 package dev.rafthttp.relay.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.StreamType;

@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar.session;
 
 import static dev.rafthttp.sidecar.session.ToNodeEncoder.MARGIN_BYTES;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.SnapshotSource;

@@ -4,6 +4,7 @@ import static dev.rafthttp.internal.runtime.SharedBufferPool.MAX_BUFFER_BYTES;
 import static dev.rafthttp.sidecar.session.TransferBuffers.LARGE_BYTES;
 import static dev.rafthttp.sidecar.session.TransferBuffers.MAX_LARGE;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.sidecar.session.TransferBuffers.Loan;
 import java.util.List;

@@ -1,6 +1,7 @@
 package dev.rafthttp.admin.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.internal.runtime.FallbackPool;
 import dev.rafthttp.testkit.FreeUrls;

@@ -90,7 +90,8 @@ public final class SnapshotDelivery {
                         + " bytes (excluding data) exceeds the limit of " + peer.maxBytes(Lane.PIPELINE) + " bytes");
             case QUEUE_FULL ->
                 new PeerUnreachableException(problem + "limit of "
-                        + (inGroup >= SnapshotLimits.MAX_PER_GROUP ? SnapshotLimits.MAX_PER_GROUP : MAX_PER_PEER) + " concurrent snapshots reached");
+                        + (inGroup >= SnapshotLimits.MAX_PER_GROUP ? SnapshotLimits.MAX_PER_GROUP : MAX_PER_PEER)
+                        + " concurrent snapshots reached");
             case GROUPS_UNSUPPORTED -> new PeerUnreachableException(problem + "etcd's dialect does not support groups");
             default -> new PeerUnreachableException(problem + "it has been removed or closed");
         };

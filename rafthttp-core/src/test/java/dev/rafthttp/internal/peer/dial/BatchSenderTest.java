@@ -3,6 +3,7 @@ package dev.rafthttp.internal.peer.dial;
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static dev.rafthttp.fixture.TestMessages.proposal;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;

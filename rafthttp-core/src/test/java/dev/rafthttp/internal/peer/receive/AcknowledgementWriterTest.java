@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.peer.receive;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedInbound;

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.peer.send;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import dev.rafthttp.internal.protocol.Acknowledgement;
 import dev.rafthttp.internal.protocol.Extensions;
 import java.nio.ByteBuffer;

@@ -4,6 +4,7 @@ import static dev.rafthttp.fixture.TestMessages.app;
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;

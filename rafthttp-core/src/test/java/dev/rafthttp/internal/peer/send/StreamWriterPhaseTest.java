@@ -4,6 +4,7 @@ import static dev.rafthttp.fixture.TestMessages.app;
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static dev.rafthttp.internal.peer.send.WriterHarness.assertWritten;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.DropReason;
 import dev.rafthttp.fixture.RecordingStats.Drop;
 import dev.rafthttp.fixture.ScriptedSink;

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.peer.send;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;

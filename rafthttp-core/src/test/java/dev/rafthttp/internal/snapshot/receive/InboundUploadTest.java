@@ -4,6 +4,7 @@ import static dev.rafthttp.testkit.FileOperation.sync;
 import static java.time.Duration.ZERO;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;

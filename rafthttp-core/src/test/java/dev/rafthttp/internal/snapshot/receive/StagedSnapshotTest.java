@@ -2,6 +2,7 @@ package dev.rafthttp.internal.snapshot.receive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.spi.FileSnapshotStore;

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.snapshot.receive;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import dev.rafthttp.fixture.TestSnapshots;
 import dev.rafthttp.internal.protocol.RejectionReason;

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.snapshot.send;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.VirtualScheduler;
 import java.time.Duration;

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.snapshot.send;
 
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;

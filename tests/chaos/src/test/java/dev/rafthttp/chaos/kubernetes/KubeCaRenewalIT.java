@@ -3,6 +3,7 @@ package dev.rafthttp.chaos.kubernetes;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
