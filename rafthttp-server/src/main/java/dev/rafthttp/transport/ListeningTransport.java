@@ -13,7 +13,7 @@ import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.http.GuardInstaller;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.http.MemberAddresses;
-import dev.rafthttp.internal.node.CallbackChain;
+import dev.rafthttp.internal.node.CallbackNode;
 import dev.rafthttp.internal.node.ExecutorHandoff;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.runtime.TransportRuntime;
@@ -55,7 +55,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
     /** Empty in the sidecar and the relay, which have their own queues and diagnoses. */
-    private final Optional<CallbackChain> callbacks;
+    private final Optional<CallbackNode> callbacks;
 
     private volatile Cancellable checks = Cancellable.NONE;
     private volatile boolean isMounted;
@@ -100,8 +100,8 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
         }
     }
 
-    private void startChecks(CallbackChain chain) {
-        long interval = CallbackChain.CHECK_INTERVAL.toNanos();
+    private void startChecks(CallbackNode chain) {
+        long interval = CallbackNode.CHECK_INTERVAL.toNanos();
         checks = runtime.environment()
                 .scheduler()
                 .repeat(
@@ -117,7 +117,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
         }
     }
 
-    private void checkCallback(CallbackChain chain) {
+    private void checkCallback(CallbackNode chain) {
         List<Peer> peers = manager.registry().all();
         var stalledSince = chain.check(peers.stream().map(Peer::id).collect(Collectors.toSet()));
         peers.forEach(peer -> peer.stats().stalledSince(stalledSince.apply(peer.id())));
@@ -127,7 +127,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     public void close() {
         // Shut down only once. The shutdown invokes user callbacks, which may call this method again.
         if (manager.beginClose()) {
-            callbacks.flatMap(CallbackChain::onExecutor).ifPresent(this::stopReceiving);
+            callbacks.flatMap(CallbackNode::onExecutor).ifPresent(this::stopReceiving);
             runtime.runShutdown(this::shutDown);
         }
     }

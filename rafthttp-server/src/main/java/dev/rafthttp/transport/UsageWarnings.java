@@ -3,7 +3,7 @@ package dev.rafthttp.transport;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.log.RateLimitedLogger;
-import dev.rafthttp.internal.node.CallbackChain;
+import dev.rafthttp.internal.node.CallbackNode;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import java.time.Duration;
@@ -55,9 +55,9 @@ final class UsageWarnings {
         }
     }
 
-    /** Called every {@link CallbackChain#CHECK_INTERVAL} after the start, because peers may be added at any time. */
+    /** Called every {@link CallbackNode#CHECK_INTERVAL} after the start, because peers may be added at any time. */
     void check() {
-        if (++checks < MOUNT_GRACE.dividedBy(CallbackChain.CHECK_INTERVAL)) {
+        if (++checks < MOUNT_GRACE.dividedBy(CallbackNode.CHECK_INTERVAL)) {
             return;
         }
         for (Peer peer : peers.all()) {

@@ -11,7 +11,7 @@ import dev.rafthttp.internal.concurrent.Stages;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.memory.MemoryBudget;
-import dev.rafthttp.internal.node.CallbackChain;
+import dev.rafthttp.internal.node.CallbackNode;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.FromNode;
@@ -84,7 +84,7 @@ final class ClientSession {
     record Context(
             Endpoint endpoint,
             MemberId member,
-            CallbackChain callbacks,
+            CallbackNode callbacks,
             MemberTable members,
             MemoryBudget memory,
             MemoryLimits limits,

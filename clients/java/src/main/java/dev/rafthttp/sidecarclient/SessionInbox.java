@@ -60,7 +60,7 @@ final class SessionInbox implements Dispatcher.Handler {
         this.context = context;
         this.isLive = isLive;
         handoff = context.callbacks().handoff();
-        node = context.callbacks().node();
+        node = context.callbacks().callback();
     }
 
     /** Delivers or queues a message, and returns a stage that completes when the session may be read again. */

@@ -21,7 +21,7 @@ import dev.rafthttp.internal.health.RaftReports;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.memory.MemoryBudget;
-import dev.rafthttp.internal.node.CallbackChain;
+import dev.rafthttp.internal.node.CallbackNode;
 import dev.rafthttp.internal.node.ExecutorHandoff;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -119,7 +119,7 @@ public final class SidecarClient implements RaftTransport {
                 0, Integer.MAX_VALUE, 10, SECONDS, new SynchronousQueue<>(), factory, afterClose);
         reportThread = new ThreadPoolExecutor(1, 1, 1, MILLISECONDS, new LinkedBlockingQueue<>(), factory);
         MemoryBudget memory = builder.memory.received().newView();
-        CallbackChain callbacks = new CallbackChain(
+        CallbackNode callbacks = new CallbackNode(
                 callback,
                 Optional.ofNullable(builder.callbackExecutor),
                 threads,
@@ -129,10 +129,10 @@ public final class SidecarClient implements RaftTransport {
         ScheduledExecutorService timer = new ScheduledThreadPoolExecutor(1, factory);
         RaftReports toRaft = RaftReports.on(
                 callbacks.handoff().reportExecutor().orElse(Runnable::run),
-                callbacks.node(),
+                callbacks.callback(),
                 new SystemScheduler(timer));
         Reports reports = new Reports(builder.member, toRaft, builder.listener, reportThread);
-        peers = new MemberTable(builder.member, callbacks.node(), reports);
+        peers = new MemberTable(builder.member, callbacks.callback(), reports);
         identity = Hello.newBuilder()
                 .setMember(builder.member.value())
                 .setCluster(builder.cluster.value())
@@ -172,7 +172,7 @@ public final class SidecarClient implements RaftTransport {
                 throw new IllegalStateException("the sidecar client was already started or closed");
             }
             isStarted = true;
-            long interval = CallbackChain.CHECK_INTERVAL.toNanos();
+            long interval = CallbackNode.CHECK_INTERVAL.toNanos();
             var unused = context.timer()
                     .scheduleWithFixedDelay(
                             context.supervisor().wrap(this::checkCallback), interval, interval, NANOSECONDS);

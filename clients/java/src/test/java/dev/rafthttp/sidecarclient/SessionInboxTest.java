@@ -8,7 +8,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.memory.MemoryBudget;
-import dev.rafthttp.internal.node.CallbackChain;
+import dev.rafthttp.internal.node.CallbackNode;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.ManualExecutor;
@@ -28,7 +28,7 @@ class SessionInboxTest {
             new ClientSession.Context(
                     null,
                     new MemberId(1),
-                    new CallbackChain(
+                    new CallbackNode(
                             raft,
                             Optional.of(raftThread),
                             Runnable::run,

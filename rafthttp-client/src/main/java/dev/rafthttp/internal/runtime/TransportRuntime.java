@@ -13,7 +13,7 @@ import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.memory.CgroupLimit;
 import dev.rafthttp.internal.net.UrlHost;
-import dev.rafthttp.internal.node.CallbackChain;
+import dev.rafthttp.internal.node.CallbackNode;
 import dev.rafthttp.internal.node.Handoff;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.tls.TlsFilesException;
@@ -57,7 +57,7 @@ public final class TransportRuntime implements AutoCloseable {
     private final TransportThreads executor;
     private final SystemScheduler scheduler;
     private final Optional<TlsReloader> tls;
-    private final Optional<CallbackChain> callbacks;
+    private final Optional<CallbackNode> callbacks;
     private final PeerEnvironment environment;
     private final OwnThreads ownThreads = new OwnThreads();
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -78,7 +78,7 @@ public final class TransportRuntime implements AutoCloseable {
 
     /**
      * Creates the runtime of an application that embeds the library. Its callback is called through a {@link
-     * CallbackChain}.
+     * CallbackNode}.
      *
      * @throws IllegalArgumentException if the peer TLS files are invalid
      */
@@ -87,7 +87,7 @@ public final class TransportRuntime implements AutoCloseable {
             RaftCallback callback,
             Optional<Executor> callbackExecutor,
             List<TransportListener> listeners) {
-        Function<Executor, CallbackChain> chain = pool -> new CallbackChain(
+        Function<Executor, CallbackNode> chain = pool -> new CallbackNode(
                 callback,
                 callbackExecutor,
                 pool,
@@ -100,7 +100,7 @@ public final class TransportRuntime implements AutoCloseable {
     private TransportRuntime(
             TransportConfig config,
             RaftCallback callback,
-            @Nullable Function<Executor, CallbackChain> chain,
+            @Nullable Function<Executor, CallbackNode> chain,
             List<TransportListener> listeners,
             RelayHooks hooks) {
         this.config = config;
@@ -116,9 +116,9 @@ public final class TransportRuntime implements AutoCloseable {
         callbacks = chain == null ? Optional.empty() : Optional.of(chain.apply(executor));
         environment = new PeerEnvironment(
                 config,
-                callbacks.map(CallbackChain::node).orElse(callback),
+                callbacks.map(CallbackNode::callback).orElse(callback),
                 callbacks
-                        .map(CallbackChain::handoff)
+                        .map(CallbackNode::handoff)
                         .orElseGet(() -> new Handoff.Direct(executor, scheduler::nanoTime)),
                 scheduler,
                 executor,
@@ -183,7 +183,7 @@ public final class TransportRuntime implements AutoCloseable {
     }
 
     /** Returns nothing in the sidecar and the relay, which have their own queues and diagnoses. */
-    public Optional<CallbackChain> callbacks() {
+    public Optional<CallbackNode> callbacks() {
         return callbacks;
     }
 
@@ -304,7 +304,7 @@ public final class TransportRuntime implements AutoCloseable {
         CloseDeadline left = closing();
         Interrupts.runUninterruptibly("close-" + name(), () -> stopPool(left));
         executor.awaitPending(left.leftMillis());
-        callbacks.flatMap(CallbackChain::onExecutor).ifPresent(handoff -> handoff.flush(left.leftMillis()));
+        callbacks.flatMap(CallbackNode::onExecutor).ifPresent(handoff -> handoff.flush(left.leftMillis()));
         scheduler.close();
     }
 

@@ -63,17 +63,17 @@ final class StageWatch extends ForwardingCallback {
         pauses.removeIf(pause -> !peers.contains(pause.peer));
         Map<MemberId, Instant> stalled = new HashMap<>();
         for (Pause pause : pauses) {
-            if (++pause.checks >= CallbackChain.STALL_CHECKS) {
+            if (++pause.checks >= CallbackNode.STALL_CHECKS) {
                 stalled.merge(pause.peer, pause.since, (one, other) -> one.isBefore(other) ? one : other);
             }
-            if (pause.checks == CallbackChain.STALL_CHECKS) {
+            if (pause.checks == CallbackNode.STALL_CHECKS) {
                 log.warn(
                         "the stage that RaftCallback.process returned for {} from peer {} has been incomplete for {} s,"
                                 + " so later messages of that stream wait; complete the stage when Raft accepts the"
                                 + " message, or return RaftCallback.ACCEPTED",
                         pause.type,
                         pause.peer,
-                        CallbackChain.STALL_SECONDS);
+                        CallbackNode.STALL_SECONDS);
             }
         }
         return stalled;

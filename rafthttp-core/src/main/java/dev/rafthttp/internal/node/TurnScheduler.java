@@ -47,7 +47,7 @@ final class TurnScheduler {
     private static final int MAX_RETRY_MILLIS = 16;
 
     /** After the close, a turn that has been rejected for this long is abandoned. */
-    private static final int ABANDON_MILLIS = CallbackChain.STALL_SECONDS * 1000;
+    private static final int ABANDON_MILLIS = CallbackNode.STALL_SECONDS * 1000;
 
     private final Executor executor;
     private final BooleanSupplier isShutDown;

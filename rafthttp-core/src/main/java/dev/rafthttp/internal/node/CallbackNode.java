@@ -20,7 +20,7 @@ import java.util.function.UnaryOperator;
  * Assembles what lies between the library and an application's callback, and warns of the application's mistakes. Calls
  * pass a {@link Handoff}, a {@link BlockingWatch} and a {@link StageWatch}. Thread-safe.
  */
-public final class CallbackChain {
+public final class CallbackNode {
     /** How often {@link #check} must be called. Counting checks instead of time ignores a pause of the process. */
     public static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
 
@@ -35,7 +35,7 @@ public final class CallbackChain {
     private final StageWatch stages;
     private final Optional<ExecutorHandoff> onExecutor;
     private final Handoff handoff;
-    private final RaftCallback node;
+    private final RaftCallback watched;
 
     // Owned by the timer.
     private long checkedProgress;
@@ -46,14 +46,14 @@ public final class CallbackChain {
      * @param pool the transport's executor
      * @param supervisor wraps each task for the application's executor
      */
-    public CallbackChain(
+    public CallbackNode(
             RaftCallback callback,
             Optional<Executor> executor,
             Executor pool,
             UnaryOperator<Runnable> supervisor,
             ChargeLedger ledger,
             LongSupplier clock) {
-        log = new RateLimitedLogger(CallbackChain.class, clock);
+        log = new RateLimitedLogger(CallbackNode.class, clock);
         blocking = new BlockingWatch(clock);
         stages = new StageWatch(LedgerCallback.wrap(callback, ledger), clock);
         onExecutor = executor.map(present -> {
@@ -62,12 +62,12 @@ public final class CallbackChain {
             return new ExecutorHandoff(new TurnScheduler(watched, isShutDown, pool, clock), clock);
         });
         handoff = onExecutor.isPresent() ? onExecutor.get() : new Handoff.Direct(pool, clock);
-        node = executor.isPresent() ? blocking.ofIsIdRemoved(stages) : blocking.ofAllMethods(stages);
+        watched = executor.isPresent() ? blocking.ofIsIdRemoved(stages) : blocking.ofAllMethods(stages);
     }
 
     /** Returns the application's callback. Only {@code isIdRemoved} may be called without the {@link #handoff}. */
-    public RaftCallback node() {
-        return node;
+    public RaftCallback callback() {
+        return watched;
     }
 
     public Handoff handoff() {

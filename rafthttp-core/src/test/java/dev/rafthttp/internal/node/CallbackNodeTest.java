@@ -53,7 +53,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the callback's queue and the warnings, with a manual executor and manual checks. */
-class CallbackChainTest {
+class CallbackNodeTest {
     private static final MemberId PEER = new MemberId(2);
     private static final int QUEUE_MESSAGES = 100;
     private static final int BUDGET_BYTES = 8 << 20;
@@ -73,11 +73,11 @@ class CallbackChainTest {
     private Executor executor = raftThread;
     private long nanos;
     private Optional<Instant> stalledSince = Optional.empty();
-    private CallbackChain chain;
+    private CallbackNode chain;
     private PeerEnvironment environment;
     private Peer peer;
 
-    CallbackChainTest() {
+    CallbackNodeTest() {
         start(Optional.of(task -> executor.execute(task)));
     }
 
@@ -95,7 +95,7 @@ class CallbackChainTest {
                 calls.add("unreachable " + id);
             }
         };
-        chain = new CallbackChain(
+        chain = new CallbackNode(
                 recording,
                 callbackExecutor,
                 pool,
@@ -104,7 +104,7 @@ class CallbackChainTest {
                 () -> nanos);
         environment = new PeerEnvironment(
                 config,
-                chain.node(),
+                chain.callback(),
                 chain.handoff(),
                 new VirtualScheduler(),
                 Runnable::run,
@@ -301,13 +301,13 @@ class CallbackChainTest {
         List<CompletableFuture<Void>> stages = List.of(
                 post(MsgProp, 0),
                 chain.handoff()
-                        .wrap(chain.node())
+                        .wrap(chain.callback())
                         .processSnapshot(envelope(0, MsgSnap, 0, 1))
                         .toCompletableFuture());
         receive(MsgApp, 1);
 
         runAll();
-        check(2 * CallbackChain.STALL_CHECKS);
+        check(2 * CallbackNode.STALL_CHECKS);
 
         assertThat(calls).hasSize(3).contains("MsgApp 1");
         assertThat(stages).noneMatch(CompletableFuture::isDone);
@@ -330,7 +330,7 @@ class CallbackChainTest {
 
     @Test
     void shouldKeepReceivedSnapshotWhenBudgetIsExceeded() throws Exception {
-        CompletionStage<Void> snapshot = chain.handoff().wrap(chain.node()).processSnapshot(envelope(0, MsgSnap, 5, 1));
+        CompletionStage<Void> snapshot = chain.handoff().wrap(chain.callback()).processSnapshot(envelope(0, MsgSnap, 5, 1));
         nanos += TimeUnit.SECONDS.toNanos(1);
 
         config.memory().charge(2 * BUDGET_BYTES);
@@ -513,7 +513,7 @@ class CallbackChainTest {
         receive(MsgApp, 1);
         runAll();
 
-        check(CallbackChain.STALL_CHECKS - 1);
+        check(CallbackNode.STALL_CHECKS - 1);
         assertThat(log.warnings()).isEmpty();
         assertThat(stalledSince).isEmpty();
         check(100);
@@ -572,7 +572,7 @@ class CallbackChainTest {
 
     private void check(long times) {
         LongStream.range(0, times).forEach(any -> {
-            nanos += CallbackChain.CHECK_INTERVAL.toNanos();
+            nanos += CallbackNode.CHECK_INTERVAL.toNanos();
             stalledSince = chain.check(Set.of(PEER)).apply(PEER);
         });
     }
@@ -593,7 +593,7 @@ class CallbackChainTest {
 
     private CompletableFuture<Void> post(MessageType type, long index) throws Exception {
         return chain.handoff()
-                .wrap(chain.node())
+                .wrap(chain.callback())
                 .process(envelope(Envelope.NO_GROUP, type, index, 1))
                 .toCompletableFuture();
     }
