@@ -3,6 +3,7 @@ package dev.rafthttp.transport;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.http.HttpConnections;
+import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
@@ -11,12 +12,6 @@ import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 final class InternalBuilder extends JettyRaftTransport.Builder implements TransportInternals.Builder {
     InternalBuilder(MemberId member, ClusterId cluster) {
         super(member, cluster);
-    }
-
-    @Override
-    public InternalBuilder directCallback() {
-        isCallbackDirect = true;
-        return this;
     }
 
     @Override
@@ -40,5 +35,10 @@ final class InternalBuilder extends JettyRaftTransport.Builder implements Transp
     @Override
     public int messageLimit() {
         return super.messageLimit();
+    }
+
+    @Override
+    public ListeningTransport buildFor(RaftNode node) {
+        return super.buildFor(node);
     }
 }

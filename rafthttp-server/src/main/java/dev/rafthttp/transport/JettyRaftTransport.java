@@ -23,6 +23,7 @@ import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.net.ProxyUrl;
+import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.runtime.TransportRuntime;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
@@ -229,8 +230,6 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private ServerVersion serverVersion = ServerVersion.DEFAULT;
         private Dialect peerDialect = Dialect.PUSH;
         private @Nullable RemotePolicy remotePolicy;
-        /** Set by the sidecar and the relay, whose callbacks are not decorated. */
-        boolean isCallbackDirect;
 
         RelayHooks hooks = RelayHooks.NONE;
 
@@ -642,6 +641,26 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          */
         public JettyRaftTransport build(RaftCallback callback) {
             requireNonNull(callback, "callback");
+            return newTransport(new TransportRuntime(checkedConfig(), callback, listeners, hooks), true);
+        }
+
+        /** The sidecar and the relay have their own diagnoses, so their transports do not warn of misuse. */
+        ListeningTransport buildFor(RaftNode node) {
+            return newTransport(new TransportRuntime(checkedConfig(), listeners, hooks, pool -> node), false);
+        }
+
+        private ListeningTransport newTransport(TransportRuntime runtime, boolean warnsOfMisuse) {
+            ListeningTransport transport = new ListeningTransport(
+                    runtime, httpConnections, addresses, Optional.ofNullable(snapshots), warnsOfMisuse);
+            peers.forEach(transport::addPeer);
+            return transport;
+        }
+
+        int messageLimit() {
+            return maxMessageBytes == null ? memory.maxMessageBytes() : memory.checkMessageLimit(maxMessageBytes);
+        }
+
+        private TransportConfig checkedConfig() {
             check(!(listensWithTls && onlyDialsWithTls), "dialTls() cannot be combined with tls() or sslContext()");
             check(tlsFiles == null || tlsContext == null, "TLS files cannot be combined with an SSLContext");
             check(
@@ -652,22 +671,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
                     "cannot enforce connection limits without a listen address; call listen(), or set limits on the"
                             + " application server's connectors");
             memory.checkPeerLimit(peers.size());
-            TransportConfig config = config();
-            TransportRuntime runtime = isCallbackDirect
-                    ? new TransportRuntime(config, callback, listeners, hooks)
-                    : TransportRuntime.ofApplication(
-                            config, callback, Optional.ofNullable(callbackExecutor), listeners);
-            JettyRaftTransport transport =
-                    new ListeningTransport(runtime, httpConnections, addresses, Optional.ofNullable(snapshots));
-            peers.forEach(transport::addPeer);
-            return transport;
-        }
 
-        int messageLimit() {
-            return maxMessageBytes == null ? memory.maxMessageBytes() : memory.checkMessageLimit(maxMessageBytes);
-        }
-
-        private TransportConfig config() {
             Timers timers = Timers.of(
                     unreachableTimeout,
                     requireNonNullElse(streamTimeout, Timers.defaultStreamTimeout(unreachableTimeout)),
@@ -698,7 +702,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
                     Optional.ofNullable(compression),
                     Optional.ofNullable(executor),
                     Optional.ofNullable(scheduler),
-                    isCallbackDirect);
+                    Optional.ofNullable(callbackExecutor));
         }
 
         /**

@@ -52,10 +52,8 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     private final MemberAddresses memberAddresses;
     private final RaftHttpServer server;
     private final UsageWarnings usage;
+    private final boolean warnsOfMisuse;
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
-
-    /** Empty in the sidecar and the relay, which have their own queues and diagnoses. */
-    private final Optional<CallbackNode> callbacks;
 
     private volatile Cancellable checks = Cancellable.NONE;
     private volatile boolean isMounted;
@@ -64,9 +62,10 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
             TransportRuntime runtime,
             HttpConnections connections,
             List<InetSocketAddress> addresses,
-            Optional<StagingDirectory> snapshots) {
+            Optional<StagingDirectory> snapshots,
+            boolean warnsOfMisuse) {
         this.runtime = runtime;
-        this.callbacks = runtime.callbacks();
+        this.warnsOfMisuse = warnsOfMisuse;
         manager = new PeerManager(runtime);
         uploads = snapshots.map(directory -> new Uploads(runtime.environment(), directory));
         servlets = new RaftServlets(runtime.environment(), manager.registry(), uploads, runtime.tls());
@@ -93,41 +92,37 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
                 manager.start();
                 Interrupts.deferDuring(server::start);
             });
-            callbacks.ifPresent(this::startChecks);
+            if (warnsOfMisuse) {
+                startChecks();
+            }
         } catch (Throwable e) {
             close();
             throw e;
         }
     }
 
-    private void startChecks(CallbackNode chain) {
+    private void startChecks() {
         long interval = CallbackNode.CHECK_INTERVAL.toNanos();
-        checks = runtime.environment()
-                .scheduler()
-                .repeat(
-                        () -> {
-                            checkCallback(chain);
-                            usage.check();
-                        },
-                        interval,
-                        interval);
+        checks = runtime.environment().scheduler().repeat(this::checkUsage, interval, interval);
         if (!manager.registry().isRunning()) {
             // A callback has already closed the transport.
             checks.cancel();
         }
     }
 
-    private void checkCallback(CallbackNode chain) {
+    private void checkUsage() {
         List<Peer> peers = manager.registry().all();
-        var stalledSince = chain.check(peers.stream().map(Peer::id).collect(Collectors.toSet()));
+        var stalledSince =
+                runtime.environment().raft().check(peers.stream().map(Peer::id).collect(Collectors.toSet()));
         peers.forEach(peer -> peer.stats().stalledSince(stalledSince.apply(peer.id())));
+        usage.check();
     }
 
     @Override
     public void close() {
         // Shut down only once. The shutdown invokes user callbacks, which may call this method again.
         if (manager.beginClose()) {
-            callbacks.flatMap(CallbackNode::onExecutor).ifPresent(this::stopReceiving);
+            runtime.environment().raft().onExecutor().ifPresent(this::stopReceiving);
             runtime.runShutdown(this::shutDown);
         }
     }
@@ -233,7 +228,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     }
 
     private void checkStarted() {
-        if (callbacks.isPresent()) {
+        if (warnsOfMisuse) {
             usage.onSend();
         }
     }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.raftpb.Message;
@@ -66,7 +67,7 @@ class ImmediateDialTest {
         a.addPeer(b, b.url());
         await().until(() -> lane(a, b, Lane.MSGAPP).lastFailure().isPresent()
                 && lane(a, b, Lane.MESSAGE).lastFailure().isPresent());
-        Internals.of(b.transport()).peers().replaceNode(new RecordingCallback());
+        Internals.of(b.transport()).peers().replaceNode(PeerFixture.node(new RecordingCallback()));
     }
 
     @Test

@@ -12,6 +12,7 @@ import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneFailure;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemotePolicy;
+import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.raftpb.MessageType;
@@ -126,10 +127,10 @@ class RemotesIT {
         await().until(() -> hasReceived(TWO, Envelope.NO_GROUP));
         assertThat(follower.status().peers()).extracting(PeerStatus::dialect).containsExactly(Dialect.PUSH);
 
-        Internals.of(leader).peers().replaceNode(envelope -> {
+        Internals.of(leader).peers().replaceNode(PeerFixture.node(envelope -> {
             received.add(envelope);
             return RaftCallback.ACCEPTED;
-        });
+        }));
 
         await().until(() -> {
             follower.send(heartbeat(ONE, TWO, Envelope.NO_GROUP));

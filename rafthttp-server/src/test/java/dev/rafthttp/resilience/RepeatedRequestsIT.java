@@ -12,6 +12,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.access.Internals;
@@ -189,7 +190,7 @@ class RepeatedRequestsIT {
         sender.send(TestMember.message(MessageType.MsgProp, 1, 2, 1));
         await().until(() -> lane(Lane.PIPELINE).inDoubt() == 2);
         Internals.of(receiver).peers().replaceNode(null);
-        Internals.of(receiver).peers().replaceNode(raft);
+        Internals.of(receiver).peers().replaceNode(PeerFixture.node(raft));
 
         replayAll();
 

@@ -19,6 +19,7 @@ import dev.rafthttp.sidecar.events.SendFailures;
 import dev.rafthttp.sidecar.peers.MemberNames;
 import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.sidecar.session.Attachment;
+import dev.rafthttp.sidecar.session.SessionNode;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.prometheus.metrics.model.registry.Collector;
 import java.util.List;
@@ -80,7 +81,7 @@ final class NodeStatus implements AdminApi.Subject {
 
     NodeStatus(
             JettyRaftTransport transport,
-            NodeCallback.Node node,
+            SessionNode.Parts node,
             NodeEvents events,
             SendFailures failures,
             SnapshotSpace snapshotSpace,

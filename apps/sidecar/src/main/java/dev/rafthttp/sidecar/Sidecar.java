@@ -32,8 +32,8 @@ import dev.rafthttp.sidecar.session.Attachment;
 import dev.rafthttp.sidecar.session.Incoming;
 import dev.rafthttp.sidecar.session.Outgoing;
 import dev.rafthttp.sidecar.session.OutgoingSnapshots;
-import dev.rafthttp.sidecar.session.PeerLimits;
 import dev.rafthttp.sidecar.session.SessionApi;
+import dev.rafthttp.sidecar.session.SessionNode;
 import dev.rafthttp.sidecar.session.SessionThreads;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -73,14 +73,14 @@ public final class Sidecar implements Service {
     private final ScheduledExecutorScheduler scheduler = new ScheduledExecutorScheduler("sidecar-timer", true);
     private final SessionThreads sessionThreads = new SessionThreads(threads, scheduler);
     private final SendFailures failures = new SendFailures(System::nanoTime);
-    private final PeerLimits peerLimits = new PeerLimits();
+
     private final MemberNames names;
     private final Directories directories;
     private final NodeEvents events;
     private final SnapshotEvents progress;
     private final StagingDirectory snapshots;
     private final JettyRaftTransport transport;
-    private final NodeCallback.Node node;
+    private final SessionNode.Parts node;
     private final AdminApi api;
     private OptionalLong drainStartNanos = OptionalLong.empty();
 
@@ -131,10 +131,11 @@ public final class Sidecar implements Service {
                 names,
                 (task, millis) -> scheduler.schedule(task, millis, TimeUnit.MILLISECONDS));
         progress = new SnapshotEvents(instruments.events(), names, failures);
+        SessionNode sessionNode = new SessionNode(events, threads, this::node);
         try {
             snapshots = new StagingDirectory(environment.store.apply(directories));
-            transport = newTransport();
-            node = newNode();
+            transport = newTransport(sessionNode);
+            node = newNode(sessionNode);
         } catch (RuntimeException e) {
             directories.close();
             throw e instanceof UncheckedIOException ? new CannotRunException(String.valueOf(e.getMessage()), e) : e;
@@ -142,10 +143,14 @@ public final class Sidecar implements Service {
         api = newApi();
     }
 
+    private SessionNode.Parts node() {
+        return node;
+    }
+
     /** Creates the side that faces the peers. */
-    private JettyRaftTransport newTransport() {
+    private JettyRaftTransport newTransport(SessionNode sessionNode) {
         SidecarOptions.Cluster cluster = options.cluster();
-        NodeCallback callback = new NodeCallback(events, threads, () -> node);
+
         JettyRaftTransport.Builder builder = options.transport()
                 .builder(options.member(), cluster.id())
                 .advertisedUrls(cluster.self().advertised())
@@ -155,25 +160,23 @@ public final class Sidecar implements Service {
                 .executor(threads)
                 .closeTimeout(options.grace())
                 .listener(instruments.metrics().of(options.member()))
-                .listener(callback)
+                .listener(sessionNode)
                 .listener(failures)
-                .listener(peerLimits)
                 .listener(instruments.raft().linksOf(options.member()))
                 .listener(progress);
         Internals.of(builder)
                 .snapshotDirectory(snapshots)
                 .httpConnections(
-                        environment.guard.map(FieldLimit.CONNECTIONS::with).orElse(FieldLimit.CONNECTIONS))
-                .directCallback();
+                        environment.guard.map(FieldLimit.CONNECTIONS::with).orElse(FieldLimit.CONNECTIONS));
         for (URI url : cluster.self().listen()) {
             UrlHost host = UrlHost.of(url);
             builder.listen(host.name(), host.port());
         }
-        return builder.build(callback);
+        return Internals.build(builder, sessionNode);
     }
 
     /** Creates the side that faces the node. */
-    private NodeCallback.Node newNode() {
+    private SessionNode.Parts newNode(SessionNode sessionNode) {
         MemberId member = options.member();
         TransportInternals internals = Internals.of(transport);
         SessionListener sessions = instruments.extension().sessions();
@@ -189,12 +192,20 @@ public final class Sidecar implements Service {
                     sessions.statedMembership(member, voters, learners);
                 });
         Outgoing outgoing = new Outgoing(
-                member, peers, internals, instruments, options.transport().maxMessageBytes(), peerLimits, this::unsent);
-        Incoming incoming = new Incoming(member, instruments, internals, peers);
-        return new NodeCallback.Node(
+                member, peers, internals, instruments, options.transport().maxMessageBytes(), this::unsent);
+
+        return new SessionNode.Parts(
                 peers,
+                new Incoming(member, instruments, internals, peers),
                 new Attachment(
-                        member, internals, peers, outgoing, incoming, sessionThreads, environment.clock, instruments),
+                        member,
+                        internals,
+                        peers,
+                        outgoing,
+                        sessionNode,
+                        sessionThreads,
+                        environment.clock,
+                        instruments),
                 new OutgoingSnapshots(internals, outgoing, snapshots, progress, sessionThreads));
     }
 

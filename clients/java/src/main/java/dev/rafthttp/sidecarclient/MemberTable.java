@@ -61,7 +61,7 @@ final class MemberTable {
 
     MemberTable(MemberId local, RaftCallback callback, Executor reports) {
         this.local = local;
-        this.removed = new RemovalCheck(callback);
+        this.removed = new RemovalCheck(callback::isIdRemoved);
         this.reports = reports;
     }
 

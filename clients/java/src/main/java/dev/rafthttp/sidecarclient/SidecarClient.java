@@ -127,10 +127,8 @@ public final class SidecarClient implements RaftTransport {
                 memory.ledger(),
                 System::nanoTime);
         ScheduledExecutorService timer = new ScheduledThreadPoolExecutor(1, factory);
-        RaftReports toRaft = RaftReports.on(
-                callbacks.handoff().reportExecutor().orElse(Runnable::run),
-                callbacks.callback(),
-                new SystemScheduler(timer));
+        RaftReports toRaft =
+                RaftReports.on(callbacks.reportExecutor().orElse(Runnable::run), callbacks, new SystemScheduler(timer));
         Reports reports = new Reports(builder.member, toRaft, builder.listener, reportThread);
         peers = new MemberTable(builder.member, callbacks.callback(), reports);
         identity = Hello.newBuilder()

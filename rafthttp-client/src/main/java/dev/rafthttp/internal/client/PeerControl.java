@@ -11,6 +11,7 @@ import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import java.net.URI;
 import java.util.List;
@@ -66,7 +67,7 @@ public interface PeerControl {
      * Sends a snapshot like {@link RaftTransport#sendSnapshot(Envelope, SnapshotSource)}.
      *
      * @param inline whether the data is the {@code snapshot.data} field, which the message omits. Unless the peer's
-     *     node is a {@code SnapshotFileCallback} that accepts this, the peer gets one message that contains the data
+     *     node {@linkplain RaftNode#acceptsInline accepts this}, the peer gets one message that contains the data
      * @param onProgress called about once per second, after a retry, and when the peer's node begins to hold the
      *     snapshot. The data is not read in that state. Must not block
      * @return the outcome, with the cause of a failure
@@ -83,17 +84,21 @@ public interface PeerControl {
      */
     void setPeers(Map<MemberId, List<URI>> members, Function<MemberId, Dialect> dialects);
 
+    /** Returns a peer's message size limit. See {@code PeerStreams.outboundLimit}; 0 if the member is not a peer. */
+    int messageLimit(MemberId peer);
+
     /** Returns whether a member is currently a remote. */
     boolean isRemote(MemberId id);
 
     /**
-     * Detaches the current Raft node, which at first is the transport's callback. Closes that node's inbound streams,
-     * discards the messages that wait for it, and fails its posts and snapshots. Sending and reports are not affected.
+     * Detaches the current Raft node, which at first is the one that the transport was built with. Closes that node's
+     * inbound streams, discards the messages that wait for it, and fails its posts and snapshots. Sending and reports
+     * are not affected.
      *
      * @param next processes the messages of streams, posts and snapshots that begin from now on. If null, this member
      *     appears down to its peers, which get status 503
      */
-    void replaceNode(@Nullable RaftCallback next);
+    void replaceNode(@Nullable RaftNode next);
 
     /**
      * Reports that the application dropped a group's message after accepting it in {@link RaftCallback#process}. The

@@ -9,6 +9,7 @@ import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import java.net.URI;
@@ -64,7 +65,7 @@ public final class PeerController implements PeerControl {
     }
 
     @Override
-    public void replaceNode(@Nullable RaftCallback next) {
+    public void replaceNode(@Nullable RaftNode next) {
         peers.replaceNode(next);
     }
 
@@ -72,6 +73,12 @@ public final class PeerController implements PeerControl {
     public BooleanSupplier watchQueue(Envelope envelope) {
         PeerConnections to = peers.get(envelope.peer());
         return to == null ? () -> false : to.useForSending().watchQueue(envelope);
+    }
+
+    @Override
+    public int messageLimit(MemberId member) {
+        PeerConnections to = peers.get(member);
+        return to == null ? 0 : to.peer().streams().outboundLimit();
     }
 
     @Override

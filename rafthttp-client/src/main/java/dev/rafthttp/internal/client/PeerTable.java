@@ -4,7 +4,6 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.concurrent.FatalErrors;
 import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.config.TransportConfig;
@@ -12,6 +11,7 @@ import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.net.UrlHost;
+import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.protocol.Incarnation;
@@ -336,7 +336,7 @@ final class PeerTable implements PeerRegistry {
     }
 
     /** See {@link dev.rafthttp.internal.node.LocalNode#replace}. */
-    void replaceNode(@Nullable RaftCallback next) {
+    void replaceNode(@Nullable RaftNode next) {
         environment.node().replace(next);
         peers.values().forEach(each -> each.nodeReplaced(isRunning()));
     }

@@ -14,7 +14,7 @@ import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.memory.CgroupLimit;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.node.CallbackNode;
-import dev.rafthttp.internal.node.Handoff;
+import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsReloader;
@@ -57,7 +57,7 @@ public final class TransportRuntime implements AutoCloseable {
     private final TransportThreads executor;
     private final SystemScheduler scheduler;
     private final Optional<TlsReloader> tls;
-    private final Optional<CallbackNode> callbacks;
+
     private final PeerEnvironment environment;
     private final OwnThreads ownThreads = new OwnThreads();
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -67,42 +67,37 @@ public final class TransportRuntime implements AutoCloseable {
     @GuardedBy("this") private @Nullable CloseDeadline deadline;
 
     /**
-     * Creates a runtime. Before {@link #start} is called, threads are started only to run Raft callbacks.
+     * Creates the runtime of an application that embeds the library. Before {@link #start} is called, threads are
+     * started only to run its callback.
      *
      * @throws IllegalArgumentException if the peer TLS files are invalid
      */
     public TransportRuntime(
             TransportConfig config, RaftCallback callback, List<TransportListener> listeners, RelayHooks hooks) {
-        this(config, callback, null, listeners, hooks);
+        this(
+                config,
+                listeners,
+                hooks,
+                pool -> new CallbackNode(
+                        callback,
+                        config.callbackExecutor(),
+                        pool,
+                        UnaryOperator.identity(),
+                        config.memory().ledger(),
+                        System::nanoTime));
     }
 
     /**
-     * Creates the runtime of an application that embeds the library. Its callback is called through a {@link
-     * CallbackNode}.
+     * Creates a runtime for any node.
      *
+     * @param node creates the node, given the transport's executor
      * @throws IllegalArgumentException if the peer TLS files are invalid
      */
-    public static TransportRuntime ofApplication(
+    public TransportRuntime(
             TransportConfig config,
-            RaftCallback callback,
-            Optional<Executor> callbackExecutor,
-            List<TransportListener> listeners) {
-        Function<Executor, CallbackNode> chain = pool -> new CallbackNode(
-                callback,
-                callbackExecutor,
-                pool,
-                UnaryOperator.identity(),
-                config.memory().ledger(),
-                System::nanoTime);
-        return new TransportRuntime(config, callback, chain, listeners, RelayHooks.NONE);
-    }
-
-    private TransportRuntime(
-            TransportConfig config,
-            RaftCallback callback,
-            @Nullable Function<Executor, CallbackNode> chain,
             List<TransportListener> listeners,
-            RelayHooks hooks) {
+            RelayHooks hooks,
+            Function<Executor, RaftNode> node) {
         this.config = config;
         String name = name();
         threads = config.executor()
@@ -113,18 +108,8 @@ public final class TransportRuntime implements AutoCloseable {
         executor =
                 new TransportThreads(threads instanceof BorrowedPool borrowed ? borrowed::executeOrFallBack : threads);
         tls = config.tls().map(files -> reloader(files, usage(files, hooks)));
-        callbacks = chain == null ? Optional.empty() : Optional.of(chain.apply(executor));
-        environment = new PeerEnvironment(
-                config,
-                callbacks.map(CallbackNode::callback).orElse(callback),
-                callbacks
-                        .map(CallbackNode::handoff)
-                        .orElseGet(() -> new Handoff.Direct(executor, scheduler::nanoTime)),
-                scheduler,
-                executor,
-                new Random(),
-                listeners,
-                hooks);
+        environment =
+                new PeerEnvironment(config, node.apply(executor), scheduler, executor, new Random(), listeners, hooks);
     }
 
     private String name() {
@@ -180,11 +165,6 @@ public final class TransportRuntime implements AutoCloseable {
 
     public PeerEnvironment environment() {
         return environment;
-    }
-
-    /** Returns nothing in the sidecar and the relay, which have their own queues and diagnoses. */
-    public Optional<CallbackNode> callbacks() {
-        return callbacks;
     }
 
     /** Returns the thread pool shared by the client and server. Only the runtime starts and stops it. */
@@ -304,7 +284,7 @@ public final class TransportRuntime implements AutoCloseable {
         CloseDeadline left = closing();
         Interrupts.runUninterruptibly("close-" + name(), () -> stopPool(left));
         executor.awaitPending(left.leftMillis());
-        callbacks.flatMap(CallbackNode::onExecutor).ifPresent(handoff -> handoff.flush(left.leftMillis()));
+        environment.raft().onExecutor().ifPresent(handoff -> handoff.flush(left.leftMillis()));
         scheduler.close();
     }
 

@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.client;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
@@ -21,7 +20,7 @@ final class RecordingCoupler implements RelayHooks, TransportListener, PeerListe
     }
 
     @Override
-    public boolean isAutoDial(MemberId peer, StreamType type) {
+    public boolean isAutoDial() {
         return false;
     }
 

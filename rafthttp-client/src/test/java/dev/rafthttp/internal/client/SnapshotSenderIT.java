@@ -21,7 +21,6 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.TestSnapshots;
 import dev.rafthttp.internal.error.ClusterMismatchException;
@@ -167,7 +166,7 @@ class SnapshotSenderIT {
     void shouldReportFailureWhenSendThrowsOutOfMemoryError() throws Exception {
         RelayHooks coupler = new RelayHooks() {
             @Override
-            public boolean isAutoDial(MemberId id, StreamType type) {
+            public boolean isAutoDial() {
                 return false;
             }
 

@@ -46,7 +46,7 @@ public record TransportConfig(
         Optional<Compression> compression,
         Optional<Executor> executor,
         Optional<ScheduledExecutorService> scheduler,
-        boolean isCallbackDirect) {
+        Optional<Executor> callbackExecutor) {
 
     /** An application-provided TLS context, whether it requires client certificates, and how it binds them. */
     public record TlsContext(SSLContext context, boolean clientCertAuth, MemberBinding binding) {}

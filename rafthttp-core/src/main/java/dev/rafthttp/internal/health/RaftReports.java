@@ -5,7 +5,6 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportStatus.Removal;
@@ -19,6 +18,7 @@ import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.Optional;
@@ -54,7 +54,7 @@ public final class RaftReports {
     /** The log admits this many failures at a time, so that each method can have a line. */
     private static final int REPORT_METHODS = 4;
 
-    private final RaftCallback raft;
+    private final RaftNode raft;
     private final Executor executor;
     private final Executor serial;
     private final Scheduler clock;
@@ -66,11 +66,11 @@ public final class RaftReports {
     private record Drop(MemberId peer, long group, DropReason reason) {}
 
     /** @param executor runs the callbacks. Must not reject tasks */
-    public RaftReports(RaftCallback raft, Executor executor, Scheduler clock) {
+    public RaftReports(RaftNode raft, Executor executor, Scheduler clock) {
         this(raft, executor, new LimitedExecutor(executor, 1), clock);
     }
 
-    private RaftReports(RaftCallback raft, Executor executor, Executor serial, Scheduler clock) {
+    private RaftReports(RaftNode raft, Executor executor, Executor serial, Scheduler clock) {
         this.raft = raft;
         this.executor = executor;
         this.serial = serial;
@@ -83,7 +83,7 @@ public final class RaftReports {
      *
      * @param serial runs tasks in order. It may use the calling thread if the callback is thread-safe and never blocks
      */
-    public static RaftReports on(Executor serial, RaftCallback raft, Scheduler clock) {
+    public static RaftReports on(Executor serial, RaftNode raft, Scheduler clock) {
         return new RaftReports(raft, serial, serial, clock);
     }
 
@@ -94,10 +94,14 @@ public final class RaftReports {
 
     /** Reports that a peer is unreachable, unless that report is already pending. */
     public void unreachable(MemberId peer) {
+        unreachable(peer, DropReason.UNREACHABLE);
+    }
+
+    private void unreachable(MemberId peer, DropReason cause) {
         if (waitingPeers.add(peer)) {
             reportSerially("peer " + peer + " is unreachable", () -> {
                 waitingPeers.remove(peer);
-                raft.reportUnreachable(peer);
+                raft.reportUnreachable(peer, cause);
             });
         }
     }
@@ -170,6 +174,9 @@ public final class RaftReports {
         private final InternalListener events;
         private volatile boolean inOutage;
 
+        /** The cause of the next report that the peer is unreachable. One report covers many drops. */
+        private final AtomicReference<DropReason> nextCause = new AtomicReference<>(DropReason.UNREACHABLE);
+
         /** Whether a report is pending. Only the thread that sets this flag may access {@link #nextReportNanos}. */
         private final AtomicBoolean pending = new AtomicBoolean();
 
@@ -184,6 +191,9 @@ public final class RaftReports {
         @Override
         public void onEvent(PeerEvent event) {
             if (event instanceof PeerEvent.Dropped drop && drop.direction() == Direction.OUTBOUND) {
+                if (drop.group() == Envelope.NO_GROUP) {
+                    nextCause.set(drop.reason());
+                }
                 ended(drop.envelope(), drop.error());
                 lost(drop.lane(), drop.group(), drop.reason());
             } else if (event instanceof PeerEvent.DialFailed dial) {
@@ -197,7 +207,7 @@ public final class RaftReports {
             } else if (event instanceof PeerEvent.StreamOpened stream && health.provesReachable(stream)) {
                 inOutage = false;
             } else if (event instanceof PeerEvent.Unreachable) {
-                unreachable(peer);
+                unreachable(peer, nextCause.getAndSet(DropReason.UNREACHABLE));
             }
         }
 

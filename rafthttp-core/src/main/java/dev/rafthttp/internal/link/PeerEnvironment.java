@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.link;
 
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.config.TransportConfig;
@@ -9,6 +8,7 @@ import dev.rafthttp.internal.health.RaftReports;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.node.Handoff;
 import dev.rafthttp.internal.node.LocalNode;
+import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.spi.TransportListener;
 import java.util.List;
@@ -19,7 +19,7 @@ import java.util.random.RandomGenerator;
 /**
  * The dependencies shared by all peers of a transport.
  *
- * @param callback the application's callback. Messages are delivered through {@code node} instead
+ * @param raft the node that the transport was built with. Messages are delivered through {@code node} instead
  * @param node tracks the attached Raft node
  * @param handoff moves received messages to the thread on which the node expects them
  * @param reports delivers all other events to the Raft node
@@ -30,7 +30,7 @@ import java.util.random.RandomGenerator;
  */
 public record PeerEnvironment(
         TransportConfig config,
-        RaftCallback callback,
+        RaftNode raft,
         LocalNode node,
         Handoff handoff,
         RaftReports reports,
@@ -41,31 +41,10 @@ public record PeerEnvironment(
         Listeners listeners,
         RelayHooks hooks) {
 
-    /** Creates the environment of a new transport, whose own threads call the node. */
-    public PeerEnvironment(
-            TransportConfig config,
-            RaftCallback callback,
-            Scheduler scheduler,
-            Executor executor,
-            RandomGenerator random,
-            List<TransportListener> listeners,
-            RelayHooks hooks) {
-        this(
-                config,
-                callback,
-                new Handoff.Direct(executor, scheduler::nanoTime),
-                scheduler,
-                executor,
-                random,
-                listeners,
-                hooks);
-    }
-
     /** Creates the environment of a new transport. */
     public PeerEnvironment(
             TransportConfig config,
-            RaftCallback callback,
-            Handoff handoff,
+            RaftNode raft,
             Scheduler scheduler,
             Executor executor,
             RandomGenerator random,
@@ -73,14 +52,12 @@ public record PeerEnvironment(
             RelayHooks hooks) {
         this(
                 config,
-                callback,
-                new LocalNode(UUID.randomUUID().toString(), callback),
-                handoff,
-                config.isCallbackDirect()
-                        ? RaftReports.on(Runnable::run, callback, scheduler)
-                        : handoff.reportExecutor()
-                                .map(serial -> RaftReports.on(serial, callback, scheduler))
-                                .orElseGet(() -> new RaftReports(callback, executor, scheduler)),
+                raft,
+                new LocalNode(UUID.randomUUID().toString(), raft),
+                Handoff.of(raft.onExecutor(), executor, scheduler::nanoTime),
+                raft.reportExecutor()
+                        .map(serial -> RaftReports.on(serial, raft, scheduler))
+                        .orElseGet(() -> new RaftReports(raft, executor, scheduler)),
                 scheduler,
                 executor,
                 WriteScheduler.ofProcessors(executor, scheduler),

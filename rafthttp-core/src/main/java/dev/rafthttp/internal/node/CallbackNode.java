@@ -1,14 +1,20 @@
 package dev.rafthttp.internal.node;
 
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.memory.ChargeLedger;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.function.BooleanSupplier;
@@ -17,10 +23,10 @@ import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 
 /**
- * Assembles what lies between the library and an application's callback, and warns of the application's mistakes. Calls
- * pass a {@link Handoff}, a {@link BlockingWatch} and a {@link StageWatch}. Thread-safe.
+ * The node of an application. It calls the application's callback, and warns of the application's mistakes. Calls pass
+ * a {@link Handoff}, a {@link BlockingWatch} and a {@link StageWatch}. Thread-safe.
  */
-public final class CallbackNode {
+public final class CallbackNode implements RaftNode {
     /** How often {@link #check} must be called. Counting checks instead of time ignores a pause of the process. */
     public static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
 
@@ -36,6 +42,9 @@ public final class CallbackNode {
     private final Optional<ExecutorHandoff> onExecutor;
     private final Handoff handoff;
     private final RaftCallback watched;
+
+    /** For posts and snapshots. The messages of streams have already passed the handoff in a {@link Dispatcher}. */
+    private final RaftCallback handedOff;
 
     // Owned by the timer.
     private long checkedProgress;
@@ -61,8 +70,9 @@ public final class CallbackNode {
             BooleanSupplier isShutDown = () -> present instanceof ExecutorService service && service.isShutdown();
             return new ExecutorHandoff(new TurnScheduler(watched, isShutDown, pool, clock), clock);
         });
-        handoff = onExecutor.isPresent() ? onExecutor.get() : new Handoff.Direct(pool, clock);
+        handoff = Handoff.of(onExecutor, pool, clock);
         watched = executor.isPresent() ? blocking.ofIsIdRemoved(stages) : blocking.ofAllMethods(stages);
+        handedOff = handoff.wrap(watched);
     }
 
     /** Returns the application's callback. Only {@code isIdRemoved} may be called without the {@link #handoff}. */
@@ -74,12 +84,57 @@ public final class CallbackNode {
         return handoff;
     }
 
-    /**
-     * Warns of new mistakes. Call from one timer, while the transport is running.
-     *
-     * @param peers the current peers and remotes
-     * @return since when a peer's messages have been waiting for the application, if that counts as a mistake
-     */
+    @Override
+    public CompletionStage<Void> process(Envelope envelope) throws Exception {
+        return watched.process(envelope);
+    }
+
+    @Override
+    public CompletionStage<Void> processPost(Envelope envelope) throws Exception {
+        return handedOff.process(envelope);
+    }
+
+    @Override
+    public boolean isIdRemoved(MemberId id) {
+        return watched.isIdRemoved(id);
+    }
+
+    @Override
+    public CompletionStage<Void> processSnapshot(Envelope snapshot, SnapshotFile file) throws IOException {
+        return file.store(handedOff::processSnapshot);
+    }
+
+    @Override
+    public void reportUnreachable(MemberId peer, DropReason cause) {
+        watched.reportUnreachable(peer);
+    }
+
+    @Override
+    public void reportDropped(MemberId peer, long group, DropReason cause) {
+        watched.reportDropped(peer, group, cause);
+    }
+
+    @Override
+    public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
+        watched.reportSnapshot(snapshot, status);
+    }
+
+    @Override
+    public void reportRemoved(RemovedMemberException cause) {
+        watched.reportRemoved(cause);
+    }
+
+    @Override
+    public Optional<ExecutorHandoff> onExecutor() {
+        return onExecutor;
+    }
+
+    @Override
+    public Optional<Executor> reportExecutor() {
+        return onExecutor.map(ExecutorHandoff::reportExecutor);
+    }
+
+    @Override
     public Function<MemberId, Optional<Instant>> check(Set<MemberId> peers) {
         blocking.check();
         Map<MemberId, Instant> stalledStages = stages.check(peers);
@@ -102,10 +157,5 @@ public final class CallbackNode {
                     STALL_SECONDS);
         }
         return stalledChecks >= STALL_CHECKS ? Optional.of(lastProgress) : Optional.empty();
-    }
-
-    /** Returns the handoff to the application's executor, if it has one. */
-    public Optional<ExecutorHandoff> onExecutor() {
-        return onExecutor;
     }
 }

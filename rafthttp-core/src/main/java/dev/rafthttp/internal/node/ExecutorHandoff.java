@@ -9,7 +9,6 @@ import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -43,9 +42,8 @@ public final class ExecutorHandoff implements Handoff {
         return new ExecutorDispatcher(turns, budget, limits, clock, handler);
     }
 
-    @Override
-    public Optional<Executor> reportExecutor() {
-        return Optional.of(turns::report);
+    Executor reportExecutor() {
+        return turns::report;
     }
 
     @Override

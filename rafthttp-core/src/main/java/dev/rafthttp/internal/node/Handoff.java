@@ -17,14 +17,16 @@ public sealed interface Handoff permits Handoff.Direct, ExecutorHandoff {
      */
     record Limits(int backlogMessages, int queueMessages, long queueBytes) {}
 
+    /** Returns the handoff to the node's executor if it has one, and otherwise a {@link Direct} one. */
+    static Handoff of(Optional<ExecutorHandoff> onExecutor, Executor pool, LongSupplier clock) {
+        return onExecutor.isPresent() ? onExecutor.get() : new Direct(pool, clock);
+    }
+
     /** Creates the queues for the messages of one peer's streams. Their owner must close them. */
     Dispatcher newDispatcher(MemoryBudget budget, Limits limits, Dispatcher.Handler handler);
 
     /** Returns the callback through which a post or snapshot reaches the node. Its source waits for the result. */
     RaftCallback wrap(RaftCallback node);
-
-    /** Returns where reports must run, or empty if any of the transport's threads will do. */
-    Optional<Executor> reportExecutor();
 
     /**
      * Calls the node on the thread that has read the message.
@@ -40,11 +42,6 @@ public sealed interface Handoff permits Handoff.Direct, ExecutorHandoff {
         @Override
         public RaftCallback wrap(RaftCallback node) {
             return node;
-        }
-
-        @Override
-        public Optional<Executor> reportExecutor() {
-            return Optional.empty();
         }
     }
 }

@@ -1,8 +1,6 @@
 package dev.rafthttp.internal.node;
 
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.protocol.Incarnation;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks the Raft node that is attached to a transport, and the transport's {@link Incarnation}. Thread-safe. */
@@ -15,9 +13,9 @@ public final class LocalNode {
      */
     public static final class Attachment {
         private final Incarnation incarnation;
-        private volatile @Nullable RaftCallback node;
+        private volatile @Nullable RaftNode node;
 
-        private Attachment(Incarnation incarnation, @Nullable RaftCallback node) {
+        private Attachment(Incarnation incarnation, @Nullable RaftNode node) {
             this.incarnation = incarnation;
             this.node = node;
         }
@@ -33,22 +31,17 @@ public final class LocalNode {
 
         /** Returns whether a node is attached that cannot read a message's {@code snapshot.data} from a file. */
         public boolean declinesInlineSnapshots() {
-            RaftCallback attached = node;
-            return attached != null && !(attached instanceof SnapshotFileCallback files && files.acceptsInline());
+            RaftNode attached = node;
+            return attached != null && !attached.acceptsInline();
         }
 
-        /** Returns the node, if it is attached and reads snapshot files itself. */
-        public Optional<SnapshotFileCallback> fileReader() {
-            return node instanceof SnapshotFileCallback reader ? Optional.of(reader) : Optional.empty();
-        }
-
-        public @Nullable RaftCallback node() {
+        public @Nullable RaftNode node() {
             return node;
         }
     }
 
     /** @param node the node that is attached at first */
-    public LocalNode(String process, RaftCallback node) {
+    public LocalNode(String process, RaftNode node) {
         current = new Attachment(new Incarnation(process, 0), node);
     }
 
@@ -67,7 +60,7 @@ public final class LocalNode {
      *
      * @param next the node to attach, or null for none
      */
-    public synchronized void replace(@Nullable RaftCallback next) {
+    public synchronized void replace(@Nullable RaftNode next) {
         Attachment old = current;
         long detached = old.incarnation.node() + (old.isAttached() ? 1 : 0);
         old.node = null;

@@ -1,9 +1,7 @@
 package dev.rafthttp.internal.node;
 
 import dev.rafthttp.Direction;
-import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.CustomResponse;
@@ -15,8 +13,8 @@ import java.util.concurrent.CompletionStage;
 import org.slf4j.event.Level;
 
 /**
- * Behaviors that the relay replaces, because its transports forward to an etcd member instead of serving a Raft node.
- * Each hook is independent of the others, and its default is what a Raft node needs.
+ * The settings that differ in the relay's transports, and the gate that decides when their streams open. Each default
+ * is what a Raft node needs.
  *
  * <p>Methods are called concurrently from any thread and must not block.
  */
@@ -36,19 +34,11 @@ public interface RelayHooks {
     }
 
     /**
-     * Returns whether the transport dials and redials the stream automatically. If false, it dials only when {@code
+     * Returns whether the transport dials and redials its streams automatically. If false, it dials only when {@code
      * PeerControl.dial} is called.
      */
-    default boolean isAutoDial(MemberId peer, StreamType type) {
+    default boolean isAutoDial() {
         return true;
-    }
-
-    /**
-     * Processes the validated message of a {@code POST /raft} request, with the contract of {@link
-     * RaftCallback#process}. The stage may fail with a {@link CustomResponse}.
-     */
-    default CompletionStage<Void> processPost(Envelope envelope, RaftCallback node) throws Exception {
-        return node.process(envelope);
     }
 
     /** Returns the log level for lost streams, failed dials and the resulting drops. */
@@ -59,6 +49,11 @@ public interface RelayHooks {
     /** Returns the etcd version to announce to peers, or empty to use the configured one. */
     default Optional<ServerVersion> announcedVersion() {
         return Optional.empty();
+    }
+
+    /** Returns the check of the names in the transport's own client certificate. By default, they name its member. */
+    default CertificateCheck clientCertificateCheck(CertificateCheck standard) {
+        return standard;
     }
 
     /**
@@ -79,18 +74,5 @@ public interface RelayHooks {
      */
     default CompletionStage<Void> whenReadable(MemberId peer, StreamType type) {
         return CompletableFuture.completedFuture(null);
-    }
-
-    /**
-     * Returns whether {@code RaftCallback.process} charges a message to the memory budget while its stage is
-     * incomplete. By default, the message remains charged to its stream.
-     */
-    default boolean chargesPendingMessages() {
-        return false;
-    }
-
-    /** Returns the check of the names in the transport's own client certificate. By default, they name its member. */
-    default CertificateCheck clientCertificateCheck(CertificateCheck standard) {
-        return standard;
     }
 }

@@ -60,6 +60,7 @@ public final class PeerStreams {
 
     private final AtomicReference<@Nullable StreamLimits> ownLimits = new AtomicReference<>();
     private volatile StreamLimits peerLimits = StreamLimits.UNSTATED;
+    private volatile int outboundLimit;
 
     /** @param onReader receives the incarnation that has requested an outbound stream */
     PeerStreams(
@@ -98,6 +99,14 @@ public final class PeerStreams {
     }
 
     /**
+     * Returns the peer's message size limit on the last outbound stream: 0 until one has been attached, and {@link
+     * Integer#MAX_VALUE} if the peer has stated none.
+     */
+    public int outboundLimit() {
+        return outboundLimit;
+    }
+
+    /**
      * Attaches an outbound stream without extensions, replacing the lane's current one.
      *
      * @param acknowledged whether the peer sends acknowledgements. If so, the stream fails when they stop arriving
@@ -133,6 +142,7 @@ public final class PeerStreams {
         FrameEncoder encoder = StreamCodecs.encoder(environment.config(), events.peer(), type, limits);
         OutboundStream stream = writer(type).newStream(wrapped, encoder, acknowledged, extensions, limits);
         Runnable attach = () -> {
+            outboundLimit = limits.maxMessageBytes();
             stats.batched(type, sink.isBatched());
             stats.negotiated(
                     type.lane(),

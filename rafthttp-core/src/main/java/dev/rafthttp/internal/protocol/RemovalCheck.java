@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.protocol;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.concurrent.FatalErrors;
 import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.log.RateLimitedLogger;
@@ -12,18 +11,18 @@ import java.util.function.Predicate;
  * wrongly reporting a removal would stop that member permanently. Thread-safe.
  */
 public final class RemovalCheck implements Predicate<MemberId> {
-    private final RaftCallback raft;
+    private final Predicate<MemberId> isIdRemoved;
     private final RateLimitedLogger log = new RateLimitedLogger(RemovalCheck.class);
 
-    public RemovalCheck(RaftCallback raft) {
-        this.raft = raft;
+    public RemovalCheck(Predicate<MemberId> isIdRemoved) {
+        this.isIdRemoved = isIdRemoved;
     }
 
     @Override
     public boolean test(MemberId id) {
         boolean wasInterrupted = Interrupts.isSet();
         try {
-            return raft.isIdRemoved(id);
+            return isIdRemoved.test(id);
         } catch (Throwable e) {
             Interrupts.setIfThrown(e);
             FatalErrors.report(e);

@@ -22,7 +22,7 @@ class RaftReportsTest {
 
     private final PeerFixture fixture = new PeerFixture();
     private final List<Runnable> tasks = new ArrayList<>();
-    private final RaftReports reports = new RaftReports(fixture.raft, tasks::add, fixture.scheduler);
+    private final RaftReports reports = new RaftReports(PeerFixture.node(fixture.raft), tasks::add, fixture.scheduler);
 
     @Test
     void shouldReportInOrderOnOneThreadWhenAllPeersFail() {
@@ -40,7 +40,7 @@ class RaftReportsTest {
         List<String> calls = new ArrayList<>();
         RaftReports direct = RaftReports.on(
                 Runnable::run,
-                new RaftCallback() {
+                PeerFixture.node(new RaftCallback() {
                     @Override
                     public CompletionStage<Void> process(Envelope envelope) {
                         return ACCEPTED;
@@ -58,7 +58,7 @@ class RaftReportsTest {
 
                     @Override
                     public void reportRemoved(RemovedMemberException cause) {}
-                },
+                }),
                 fixture.scheduler);
 
         direct.snapshot(new Envelope(A, 0, Message.getDefaultInstance()), SnapshotStatus.FAILURE);

@@ -103,14 +103,7 @@ class CallbackNodeTest {
                 config.memory().ledger(),
                 () -> nanos);
         environment = new PeerEnvironment(
-                config,
-                chain.callback(),
-                chain.handoff(),
-                new VirtualScheduler(),
-                Runnable::run,
-                new Random(1),
-                List.of(),
-                RelayHooks.NONE);
+                config, chain, new VirtualScheduler(), Runnable::run, new Random(1), List.of(), RelayHooks.NONE);
         peer = new Peer(
                 environment, PEER, List.of(URI.create("http://peer:1")), Dialect.PUSH, false, (url, m, outcome) -> {});
     }
@@ -330,7 +323,8 @@ class CallbackNodeTest {
 
     @Test
     void shouldKeepReceivedSnapshotWhenBudgetIsExceeded() throws Exception {
-        CompletionStage<Void> snapshot = chain.handoff().wrap(chain.callback()).processSnapshot(envelope(0, MsgSnap, 5, 1));
+        CompletionStage<Void> snapshot =
+                chain.handoff().wrap(chain.callback()).processSnapshot(envelope(0, MsgSnap, 5, 1));
         nanos += TimeUnit.SECONDS.toNanos(1);
 
         config.memory().charge(2 * BUDGET_BYTES);

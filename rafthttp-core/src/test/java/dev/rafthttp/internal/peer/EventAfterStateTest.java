@@ -37,7 +37,7 @@ class EventAfterStateTest {
     private PeerListener listener = PeerListener.NONE;
     private final PeerEnvironment environment = new PeerEnvironment(
             fixture.environment().config(),
-            fixture.raft,
+            PeerFixture.node(fixture.raft),
             fixture.scheduler,
             fixture.executor,
             new Random(1),

@@ -93,7 +93,7 @@ class FailureTest {
         PeerEnvironment defaults = fixture.environment();
         PeerEnvironment environment = new PeerEnvironment(
                 defaults.config(),
-                fixture.raft,
+                PeerFixture.node(fixture.raft),
                 fixture.scheduler,
                 executor,
                 new Random(1),
@@ -109,7 +109,7 @@ class FailureTest {
         Thread self = Thread.currentThread();
         self.setUncaughtExceptionHandler((thread, thrown) -> uncaught.add(thrown));
         try {
-            new RaftReports(throwing(RaftCallback.class, failure), Runnable::run, fixture.scheduler)
+            new RaftReports(PeerFixture.node(throwing(RaftCallback.class, failure)), Runnable::run, fixture.scheduler)
                     .unreachable(PeerHarness.ID);
         } finally {
             self.setUncaughtExceptionHandler(null);
@@ -381,7 +381,7 @@ class FailureTest {
                 }));
         PeerEnvironment environment = new PeerEnvironment(
                 defaults.config(),
-                raft,
+                PeerFixture.node(raft),
                 fixture.scheduler,
                 fixture.executor,
                 new Random(1),

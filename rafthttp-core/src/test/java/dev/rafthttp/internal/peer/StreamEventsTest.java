@@ -54,7 +54,7 @@ class StreamEventsTest {
         };
         PeerEnvironment environment = new PeerEnvironment(
                 defaults.config(),
-                fixture.raft,
+                PeerFixture.node(fixture.raft),
                 fixture.scheduler,
                 fixture.executor,
                 new Random(1),

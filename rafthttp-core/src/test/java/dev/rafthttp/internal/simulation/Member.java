@@ -5,6 +5,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.events.Listeners;
 import dev.rafthttp.internal.health.RaftReports;
@@ -13,6 +14,7 @@ import dev.rafthttp.internal.link.WriteScheduler;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.node.Handoff;
 import dev.rafthttp.internal.node.LocalNode;
+import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerParts;
@@ -81,6 +83,7 @@ final class Member implements RaftCallback {
     private final Snapshots snapshots;
     private @Nullable Disk disk;
     private final Checker checker;
+    private final RaftNode raft = PeerFixture.node(this);
     private final RaftReports reports;
     private final WriteScheduler writes;
     private final Map<MemberId, Link> links = new TreeMap<>();
@@ -97,10 +100,10 @@ final class Member implements RaftCallback {
         this.checker = checker;
         this.config = config;
         this.id = config.memberId();
-        this.node = new LocalNode("started-at-" + world.now(), this);
+        this.node = new LocalNode("started-at-" + world.now(), raft);
         this.host = world.new Host();
         this.received = config.memory();
-        this.reports = new RaftReports(this, host, host);
+        this.reports = new RaftReports(raft, host, host);
         this.writes = new WriteScheduler(host, 1 + world.random.nextInt(3), host);
         this.snapshotRateLimiter = new SnapshotRateLimiter(config, host);
     }
@@ -124,7 +127,7 @@ final class Member implements RaftCallback {
     PeerEnvironment environment(TransportListener listener) {
         return new PeerEnvironment(
                 config,
-                this,
+                raft,
                 node,
                 new Handoff.Direct(host, host::nanoTime),
                 reports,

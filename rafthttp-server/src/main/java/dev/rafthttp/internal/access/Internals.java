@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.access;
 
+import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.transport.JettyRaftTransport;
 
@@ -15,6 +16,11 @@ public final class Internals {
     /** Returns the internal settings of a builder. */
     public static TransportInternals.Builder of(JettyRaftTransport.Builder builder) {
         return (TransportInternals.Builder) builder;
+    }
+
+    /** Creates a transport that delivers to a node instead of a callback. */
+    public static JettyRaftTransport build(JettyRaftTransport.Builder builder, RaftNode node) {
+        return (JettyRaftTransport) of(builder).buildFor(node);
     }
 
     /** Returns the internal interface of a transport. */

@@ -48,7 +48,7 @@ final class Senders {
 
     Senders(PeerEnvironment environment, PeerRegistry registry, CertificateGuard certificates) {
         this.config = environment.config();
-        this.removed = new RemovalCheck(environment.callback());
+        this.removed = new RemovalCheck(environment.raft()::isIdRemoved);
         this.registry = registry;
         this.certificates = certificates;
     }

@@ -148,10 +148,9 @@ final class SnapshotServlet extends HttpServlet {
         if (uploads.isEmpty()) {
             throw notSaved(new IOException("no snapshot receiver is configured"));
         }
-        post.attachment()
-                .fileReader()
+        Optional.ofNullable(post.attachment().node())
                 .ifPresent(node -> node.snapshotRefusal(peer.id()).ifPresent(refusal -> {
-                    node.aborted(snapshot, refusal);
+                    node.snapshotAborted(snapshot, refusal);
                     throw CustomResponse.abort(refusal);
                 }));
         SnapshotMeter meter = begin(message, peer);

@@ -6,6 +6,7 @@ import dev.rafthttp.TransportStatus;
 import dev.rafthttp.internal.client.PeerControl;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.http.MemberAddresses;
+import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.runtime.TransportRuntime;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
@@ -19,14 +20,7 @@ import java.util.Optional;
 public interface TransportInternals extends RaftTransport {
     /** The internal settings of a {@code JettyRaftTransport.Builder}. */
     interface Builder {
-        /**
-         * Calls the callback directly, without misuse warnings. Its {@code report} methods then run on the thread
-         * of the event, so that reports never accumulate in a queue. They must be thread-safe, and must neither block
-         * nor call the transport.
-         */
-        Builder directCallback();
-
-        /** Replaces default behaviors of the transport. Needs {@link #directCallback}. */
+        /** Replaces default behaviors of the transport. */
         Builder relayHooks(RelayHooks hooks);
 
         /** Replaces Jetty's HTTP connections with an implementation that has stricter limits. */
@@ -37,6 +31,9 @@ public interface TransportInternals extends RaftTransport {
 
         /** Returns the message size limit that results from the current settings. */
         int messageLimit();
+
+        /** Creates a transport that delivers to a node instead of a callback. Use {@code Internals.build}. */
+        TransportInternals buildFor(RaftNode node);
     }
 
     /** See {@code JettyRaftTransport.removePeer}. */

@@ -9,6 +9,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.GoldenStream;
+import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.http.ClientTrust;
@@ -222,14 +223,14 @@ public class PostFuzzTest {
                 TestConfig.of(MEMBER, ClusterId.parse("cdf818194e3a8c32"))
                         .maxMessageBytes(LIMIT)
                         .build(),
-                Stubs.of(RaftCallback.class, (method, args) -> switch (method) {
+                PeerFixture.node(Stubs.of(RaftCallback.class, (method, args) -> switch (method) {
                     case "process" -> {
                         PROCESSED.add(((Envelope) args[0]).message());
                         yield RaftCallback.ACCEPTED;
                     }
                     case "isIdRemoved" -> args[0].equals(REMOVED);
                     default -> throw new AssertionError(method);
-                }),
+                })),
                 Stubs.of(
                         Scheduler.class,
                         (method, args) -> method.equals("nanoTime") ? (Object) 0L : (Scheduler.Cancellable) () -> {}),

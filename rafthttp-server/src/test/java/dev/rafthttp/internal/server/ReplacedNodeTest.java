@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -72,7 +73,7 @@ class ReplacedNodeTest {
     }
 
     private void replaceNode() {
-        Internals.of(transport).peers().replaceNode(raft);
+        Internals.of(transport).peers().replaceNode(PeerFixture.node(raft));
     }
 
     /** Replaces the node once the receiver has accepted the headers, sends the body, and returns the status. */

@@ -1,9 +1,7 @@
 package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.Direction;
-import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
@@ -109,9 +107,9 @@ final class Couplings {
         this.targets = targets;
     }
 
-    /** Returns the hooks for a member's proxy, which forward posted messages with {@code posts}. */
-    ProxyHooks of(MemberId proxied, Function<Envelope, CompletionStage<Void>> posts) {
-        return new ProxyHooks(proxied, posts);
+    /** Returns the hooks for a member's proxy. */
+    ProxyHooks of(MemberId proxied) {
+        return new ProxyHooks(proxied);
     }
 
     /** Creates the links from a member to a peer. Call once per pair, and again after {@link #forget}. */
@@ -219,7 +217,7 @@ final class Couplings {
             transports
                     .apply(member)
                     .ifPresent(proxy -> proxy.peers()
-                            .replaceNode(proxy.runtime().environment().callback()));
+                            .replaceNode(proxy.runtime().environment().raft()));
         }
     }
 
@@ -256,11 +254,9 @@ final class Couplings {
     /** The hooks and the stream listener of one proxy's transport. */
     final class ProxyHooks implements RelayHooks, TransportListener {
         private final MemberId proxied;
-        private final Function<Envelope, CompletionStage<Void>> posts;
 
-        ProxyHooks(MemberId proxied, Function<Envelope, CompletionStage<Void>> posts) {
+        ProxyHooks(MemberId proxied) {
             this.proxied = proxied;
-            this.posts = posts;
         }
 
         private Link inbound(MemberId peer, StreamType type) {
@@ -272,20 +268,9 @@ final class Couplings {
         }
 
         @Override
-        public CompletionStage<Void> processPost(Envelope envelope, RaftCallback node) {
-            return posts.apply(envelope);
-        }
-
-        @Override
         public Level outageLevel() {
             // Several proxies have the same peer, so the relay logs each outage itself, once.
             return Level.DEBUG;
-        }
-
-        /** A pending message is in the next hop's queue, and must not hold memory that other streams wait for. */
-        @Override
-        public boolean chargesPendingMessages() {
-            return true;
         }
 
         /** All proxies share one certificate, which does not have to identify their members. */
@@ -295,7 +280,7 @@ final class Couplings {
         }
 
         @Override
-        public boolean isAutoDial(MemberId peer, StreamType type) {
+        public boolean isAutoDial() {
             return false;
         }
 

@@ -91,11 +91,11 @@ public final class MemberProxy implements AutoCloseable {
         JettyRaftTransport.Builder builder = builder(member, topology, grace, settings)
                 .executor(threads.pool())
                 .scheduler(threads.timer());
-        Couplings.ProxyHooks hooks = couplings.of(member.id(), messages::forwardPost);
-        Internals.of(builder).directCallback().relayHooks(hooks).snapshotDirectory(snapshots);
+        Couplings.ProxyHooks hooks = couplings.of(member.id());
+        Internals.of(builder).relayHooks(hooks).snapshotDirectory(snapshots);
         builder.listener(hooks);
         traffic.streamsOf(member.id()).forEach(builder::listener);
-        this.transport = builder.listener(events.snapshotsOf(member.id())).build(messages);
+        this.transport = Internals.build(builder.listener(events.snapshotsOf(member.id())), messages);
         this.internals = Internals.of(transport);
 
         this.guard = new MemberGuard(member.id(), topology, paths);

@@ -5,6 +5,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotSource;
@@ -18,7 +19,8 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
-import dev.rafthttp.internal.node.SnapshotFileCallback;
+import dev.rafthttp.internal.node.RaftNode;
+import dev.rafthttp.internal.node.SnapshotFile;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.snapshot.receive.SnapshotRejectedException;
@@ -28,6 +30,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.forwarding.WireTypes;
 import dev.rafthttp.relay.traffic.DirectionCounts;
 import dev.rafthttp.relay.traffic.Traffic;
+import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -40,14 +43,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
 /**
- * Forwards the messages that arrive at a member's proxy to that member, using the transport of the sender's proxy.
- * Messages are routed by the peer that sent them rather than by their {@code from} field, because members forward each
- * other's proposals.
+ * The node of a member's proxy. It forwards what arrives there to that member, using the transport of the sender's
+ * proxy. Messages are routed by the peer that sent them rather than by their {@code from} field, because members
+ * forward each other's proposals.
  *
  * <p>The inbound transport validates each message, and the outbound transport re-encodes it with new headers, so the
  * member receives exactly what was validated. Thread-safe.
  */
-final class MessageForwarder implements SnapshotFileCallback {
+final class MessageForwarder implements RaftNode {
     private static final String MALFORMED = "a field has the wrong wire type";
 
     private final MemberId proxied;
@@ -118,7 +121,7 @@ final class MessageForwarder implements SnapshotFileCallback {
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
         if (!validate(envelope)) {
-            return ACCEPTED;
+            return RaftCallback.ACCEPTED;
         }
         return interceptor == null
                 ? send(envelope.message(), envelope.peer())
@@ -127,11 +130,12 @@ final class MessageForwarder implements SnapshotFileCallback {
 
     private CompletionStage<Void> send(Message message, MemberId sender) {
         MemberProxy proxy = outboundProxy(message, sender);
-        return proxy == null ? ACCEPTED : proxy.send(message);
+        return proxy == null ? RaftCallback.ACCEPTED : proxy.send(message);
     }
 
     /** Forwards a posted message. A failed stage determines the response. */
-    CompletionStage<Void> forwardPost(Envelope envelope) {
+    @Override
+    public CompletionStage<Void> processPost(Envelope envelope) {
         if (!validate(envelope)) {
             return CompletableFuture.failedStage(
                     ErrorResponses.of(RejectionReason.POST_NO_MESSAGE, new IllegalArgumentException(MALFORMED)));
@@ -171,9 +175,10 @@ final class MessageForwarder implements SnapshotFileCallback {
         }
     }
 
+    /** A pending message is in the next hop's queue, and must not hold memory that other streams wait for. */
     @Override
-    public boolean acceptsInline() {
-        return false;
+    public boolean chargesPendingMessages() {
+        return true;
     }
 
     @Override
@@ -183,7 +188,7 @@ final class MessageForwarder implements SnapshotFileCallback {
     }
 
     @Override
-    public void aborted(Envelope snapshot, PeerUnreachableException refusal) {
+    public void snapshotAborted(Envelope snapshot, PeerUnreachableException refusal) {
         if (validate(snapshot)) {
             countPost(snapshot, false, refusal);
         }
@@ -191,7 +196,8 @@ final class MessageForwarder implements SnapshotFileCallback {
 
     /** Forwards a snapshot whose data has been stored completely, until its sender disconnects. */
     @Override
-    public CompletionStage<Void> processFile(Envelope snapshot, SnapshotSource data, boolean inline) {
+    public CompletionStage<Void> processSnapshot(Envelope snapshot, SnapshotFile file) throws IOException {
+        SnapshotSource data = file.open();
         if (!validate(snapshot)) {
             RejectionReason reason = RejectionReason.SNAPSHOT_NO_MESSAGE;
             return rejectSnapshot(
@@ -308,7 +314,7 @@ final class MessageForwarder implements SnapshotFileCallback {
                     return send(received.message(), received.peer());
                 }
                 dropped(DropReason.STREAM_LOST.label());
-                return ACCEPTED;
+                return RaftCallback.ACCEPTED;
             };
         }
 

@@ -3,7 +3,6 @@ package dev.rafthttp.relay.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Direction;
-import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
@@ -31,16 +30,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests a relay whose local member is a and that reaches member b through an uplink. */
 class CouplingsTest {
-    private static final Function<Envelope, CompletionStage<Void>> NO_POSTS = envelope -> {
-        throw new AssertionError("unexpected post");
-    };
 
     private static final Topology BESIDE_A = new Topology(
             Relays.CLUSTER, Optional.of(Relays.A), Optional.of(URI.create("http://10.0.0.1:2480")), Optional.empty());
@@ -59,7 +54,7 @@ class CouplingsTest {
             scheduler,
             new RelayEvents(new EventLog(), BESIDE_A, (task, millis) -> {}),
             new Couplings.TargetListener() {});
-    private final Couplings.ProxyHooks ofA = couplings.of(Relays.A, NO_POSTS);
+    private final Couplings.ProxyHooks ofA = couplings.of(Relays.A);
     private final StreamRequest rejected = new StreamRequest() {
         @Override
         public void accept() {
@@ -116,7 +111,7 @@ class CouplingsTest {
 
     @Test
     void shouldNotReadUplinkUntilLocalStreamIsOpen() {
-        Couplings.ProxyHooks ofB = couplings.of(Relays.B, NO_POSTS);
+        Couplings.ProxyHooks ofB = couplings.of(Relays.B);
         RelayHooks.StreamRequest request = new RelayHooks.StreamRequest() {
             @Override
             public void accept() {}
@@ -150,7 +145,7 @@ class CouplingsTest {
         assertThat(dials).filteredOn("a to b MESSAGE"::equals).hasSizeBetween(9, 21);
 
         couplings
-                .of(Relays.B, NO_POSTS)
+                .of(Relays.B)
                 .forPeer(Relays.A)
                 .onEvent(new PeerEvent.StreamOpened(StreamType.MSGAPP, Direction.INBOUND));
         dials.clear();
@@ -174,7 +169,7 @@ class CouplingsTest {
 
     @Test
     void shouldRejectStreamRequestInWrongDialect() {
-        couplings.of(Relays.B, NO_POSTS).intercept(Relays.A, StreamType.MESSAGE, Direction.INBOUND, rejected);
+        couplings.of(Relays.B).intercept(Relays.A, StreamType.MESSAGE, Direction.INBOUND, rejected);
         ofA.intercept(Relays.B, StreamType.MESSAGE, Direction.OUTBOUND, rejected);
 
         assertThat(rejections).hasSize(2).allMatch(rejection -> rejection.contains("wrong dialect"));
@@ -182,7 +177,7 @@ class CouplingsTest {
 
     @Test
     void shouldForwardRemovalNoticeUntilNoticeExpires() {
-        PeerListener localMember = couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A);
+        PeerListener localMember = couplings.of(Relays.B).forPeer(Relays.A);
         RemovedMemberException removal = new RemovedMemberException(Relays.A, "b was removed");
 
         localMember.onEvent(new PeerEvent.DialFailed(StreamType.MESSAGE, removal, false));
@@ -199,23 +194,20 @@ class CouplingsTest {
         couplings.addPeer(Relays.A, Relays.B);
         assertThat(ofA.announcedVersion()).contains(ServerVersion.DEFAULT);
 
-        ((InternalListener) couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A))
-                .onEvent(new InternalEvent.VersionAnnounced(OLD));
+        ((InternalListener) couplings.of(Relays.B).forPeer(Relays.A)).onEvent(new InternalEvent.VersionAnnounced(OLD));
         assertThat(ofA.announcedVersion()).contains(OLD);
         closed.clear();
-        ((InternalListener) couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A))
-                .onEvent(new InternalEvent.VersionAnnounced(OLD));
+        ((InternalListener) couplings.of(Relays.B).forPeer(Relays.A)).onEvent(new InternalEvent.VersionAnnounced(OLD));
         assertThat(closed).isEmpty();
 
-        ((InternalListener) couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A))
-                .onEvent(new InternalEvent.VersionAnnounced(NEW));
+        ((InternalListener) couplings.of(Relays.B).forPeer(Relays.A)).onEvent(new InternalEvent.VersionAnnounced(NEW));
         assertThat(ofA.announcedVersion()).contains(NEW);
         assertThat(closed).containsExactlyInAnyOrder("a to b MSGAPP", "a to b MESSAGE");
     }
 
     @Test
     void shouldRespondToRequestReceivedBeforePeerIsAdded() {
-        couplings.of(Relays.B, NO_POSTS).intercept(Relays.A, StreamType.MESSAGE, Direction.OUTBOUND, rejected);
+        couplings.of(Relays.B).intercept(Relays.A, StreamType.MESSAGE, Direction.OUTBOUND, rejected);
 
         couplings.forget(Relays.A);
 
@@ -230,7 +222,7 @@ class CouplingsTest {
                 case "dial" -> {
                     dials.add(stream);
                     couplings
-                            .of(proxied, NO_POSTS)
+                            .of(proxied)
                             .forPeer((MemberId) args[0])
                             .onEvent(new PeerEvent.DialFailed((StreamType) args[1], REMOVED, false));
                 }

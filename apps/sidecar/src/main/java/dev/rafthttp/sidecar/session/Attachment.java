@@ -38,7 +38,7 @@ public final class Attachment {
     private final TransportInternals transport;
     private final Peers peers;
     private final Outgoing outgoing;
-    private final Incoming incoming;
+    private final SessionNode node;
     private final SessionThreads threads;
     private final LongSupplier clock;
     private final SessionListener listener;
@@ -68,7 +68,7 @@ public final class Attachment {
             TransportInternals transport,
             Peers peers,
             Outgoing outgoing,
-            Incoming incoming,
+            SessionNode node,
             SessionThreads threads,
             LongSupplier clock,
             Instruments instruments) {
@@ -76,7 +76,7 @@ public final class Attachment {
         this.transport = transport;
         this.peers = peers;
         this.outgoing = outgoing;
-        this.incoming = incoming;
+        this.node = node;
         this.threads = threads;
         this.clock = clock;
         listener = instruments.extension().sessions();
@@ -119,10 +119,11 @@ public final class Attachment {
         }
         raft.setNodeAttached(member, true);
         current = session;
-        transport.peers().replaceNode(incoming.to(session));
+        SessionNode attached = node.of(session);
+        transport.peers().replaceNode(attached);
         listener.started(member, envelope -> {
             if (session.equals(session())) {
-                incoming.deliver(session, envelope);
+                attached.process(envelope);
             }
         });
         LOG.info("node attached");

@@ -10,7 +10,6 @@ import dev.rafthttp.admin.extension.Interceptor;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;
-import dev.rafthttp.internal.node.SnapshotFileCallback;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -43,26 +42,6 @@ public final class Incoming {
         this.peers = peers;
     }
 
-    /** Returns the node that the transport sees during a session. It cannot deliver to any other session. */
-    SnapshotFileCallback to(Session session) {
-        return new SnapshotFileCallback() {
-            @Override
-            public CompletionStage<Void> process(Envelope envelope) {
-                return deliver(session, envelope);
-            }
-
-            @Override
-            public boolean acceptsInline() {
-                return true;
-            }
-
-            @Override
-            public CompletionStage<Void> processFile(Envelope snapshot, SnapshotSource data, boolean inline) {
-                return offer(session, snapshot, data, inline);
-            }
-        };
-    }
-
     CompletionStage<Void> deliver(Session session, Envelope envelope) {
         if (envelope.message().getType() == MessageType.MsgSnap) {
             return offerFromMemory(session, envelope);
@@ -80,7 +59,7 @@ public final class Incoming {
      * @param inline whether the data belongs in the message's {@code snapshot.data}
      * @return a stage that completes when the node has accepted the snapshot
      */
-    private CompletionStage<Void> offer(Session session, Envelope snapshot, SnapshotSource data, boolean inline) {
+    CompletionStage<Void> offer(Session session, Envelope snapshot, SnapshotSource data, boolean inline) {
         RoutedMessage routed = observe(snapshot);
         Optional<Interceptor.Rejection> rejection = Optional.ofNullable(interceptor)
                 .flatMap(present -> present.interceptSnapshot(routed, Direction.INBOUND));

@@ -53,7 +53,7 @@ public final class Outgoing {
     private final @Nullable Interceptor interceptor;
 
     private final int maxMessageBytes;
-    private final PeerLimits peerLimits;
+
     private final DropListener drops;
     private final Map<MessageType, LongAdder> merged =
             Map.of(MessageType.MsgApp, new LongAdder(), MessageType.MsgAppResp, new LongAdder());
@@ -88,7 +88,6 @@ public final class Outgoing {
             TransportInternals transport,
             Instruments instruments,
             int maxMessageBytes,
-            PeerLimits peerLimits,
             DropListener drops) {
         this.member = member;
         this.peers = peers;
@@ -99,7 +98,7 @@ public final class Outgoing {
         this.interceptor = instruments.extension().interceptor().orElse(null);
 
         this.maxMessageBytes = maxMessageBytes;
-        this.peerLimits = peerLimits;
+
         this.drops = drops;
     }
 
@@ -114,7 +113,7 @@ public final class Outgoing {
     /** Returns a merger whose merges are {@linkplain #merged counted}. */
     Merger newMerger(Consumer<RoutedMessage> next) {
         return new Merger(
-                to -> Math.min(maxMessageBytes, peerLimits.of(to)),
+                to -> Math.min(maxMessageBytes, transport.peers().messageLimit(new MemberId(to))),
                 type -> Objects.requireNonNull(merged.get(type)).increment(),
                 next);
     }

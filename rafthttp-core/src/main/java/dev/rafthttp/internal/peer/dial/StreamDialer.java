@@ -102,7 +102,7 @@ final class StreamDialer {
         this.connector = connector;
         this.peer = peer;
         this.type = type;
-        this.isAutomatic = environment.hooks().isAutoDial(peer.id(), type);
+        this.isAutomatic = environment.hooks().isAutoDial();
         this.mode = isAutomatic ? Mode.REDIAL : Mode.ON_REQUEST;
         this.redials = new RedialPolicy(environment, peer.dialect());
         this.renewalBackoff = new Backoff(MIN_RENEWAL_RETRY_NANOS, MAX_RENEWAL_RETRY_NANOS, environment.random());

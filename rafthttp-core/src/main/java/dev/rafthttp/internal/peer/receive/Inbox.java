@@ -15,6 +15,7 @@ import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.node.Dispatcher;
 import dev.rafthttp.internal.node.Handoff;
 import dev.rafthttp.internal.node.LocalNode.Attachment;
+import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.protocol.MessageRules;
 import dev.rafthttp.internal.protocol.RemovalCheck;
 import dev.rafthttp.raftpb.MessageType;
@@ -64,8 +65,8 @@ public final class Inbox {
         this.peer = peer;
         this.events = events;
         this.restarts = restarts;
-        this.rules =
-                new MessageRules(config.memberId(), new RemovalCheck(environment.callback()), config.unknownTypes());
+        this.rules = new MessageRules(
+                config.memberId(), new RemovalCheck(environment.raft()::isIdRemoved), config.unknownTypes());
         this.backlogFull = backlogFull;
     }
 
@@ -121,8 +122,8 @@ public final class Inbox {
      * Returns the node to which a message is about to be delivered. If that node has detached, counts the message as
      * dropped and returns null. Every delivery passes this check; earlier ones only avoid needless work.
      */
-    @Nullable RaftCallback nodeOf(Attachment attachment, Lane lane, Envelope envelope) {
-        RaftCallback node = attachment.node();
+    @Nullable RaftNode nodeOf(Attachment attachment, Lane lane, Envelope envelope) {
+        RaftNode node = attachment.node();
         if (node == null) {
             events.droppedReceived(lane, envelope, DropReason.NO_NODE);
         }
@@ -167,7 +168,7 @@ public final class Inbox {
         public CompletionStage<Void> process(Envelope envelope) {
             Lane lane = laneOf(envelope);
             MessageType type = envelope.message().getType();
-            RaftCallback node = nodeOf(attachment, lane, envelope);
+            RaftNode node = nodeOf(attachment, lane, envelope);
             if (node == null) {
                 return RaftCallback.ACCEPTED;
             }

@@ -16,6 +16,7 @@ import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.node.LocalNode.Attachment;
+import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.Optional;
@@ -86,16 +87,15 @@ public final class PostReceiver {
     /**
      * Delivers a posted message.
      *
-     * @return the result of {@link RaftCallback#process}
+     * @return the result of {@link RaftNode#processPost}
      * @throws Exception if the callback throws or the node has detached
      */
     public CompletionStage<Void> deliver(Attachment attachment, Message m) throws Exception {
         Envelope envelope = new Envelope(peer, Envelope.NO_GROUP, m);
-        RaftCallback node = requireNode(attachment, envelope);
+        RaftNode node = requireNode(attachment, envelope);
         countReceived(m);
         try {
-            CompletionStage<Void> accepted =
-                    Inbox.requireStage(environment.hooks().processPost(envelope, node));
+            CompletionStage<Void> accepted = Inbox.requireStage(node.processPost(envelope));
             environment.memory().ledger().awaits(accepted);
             return Stages.isDone(accepted)
                     ? RaftCallback.ACCEPTED
@@ -125,12 +125,12 @@ public final class PostReceiver {
      *
      * @throws NodeDetachedException if that node has detached. The message has been counted as dropped
      */
-    public RaftCallback requireNode(Attachment attachment, Envelope posted) {
-        RaftCallback node = inbox.nodeOf(attachment, Lane.PIPELINE, posted);
+    public RaftNode requireNode(Attachment attachment, Envelope posted) {
+        RaftNode node = inbox.nodeOf(attachment, Lane.PIPELINE, posted);
         if (node == null) {
             throw new NodeDetachedException();
         }
-        return environment.handoff().wrap(node);
+        return node;
     }
 
     /**

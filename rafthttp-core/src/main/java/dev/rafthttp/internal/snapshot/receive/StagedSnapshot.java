@@ -8,7 +8,7 @@ import dev.rafthttp.internal.concurrent.Stages;
 import dev.rafthttp.internal.io.Buffers;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.node.LocalNode.Attachment;
-import dev.rafthttp.internal.node.SnapshotFileCallback;
+import dev.rafthttp.internal.node.SnapshotFile;
 import dev.rafthttp.internal.peer.receive.PostReceiver;
 import dev.rafthttp.internal.snapshot.receive.FileClaims.Claim;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -174,15 +174,31 @@ public final class StagedSnapshot {
         abandoned.complete(null);
     }
 
-    /** Passes the complete file to the receiver. Never throws. Call {@link #discard} when the stage completes. */
+    /** Passes the complete file to the node. Never throws. Call {@link #discard} when the stage completes. */
     public CompletionStage<Void> deliver(PostReceiver posts, Attachment attachment, Envelope snapshot, boolean inline) {
-        try {
-            if (posts.requireNode(attachment, snapshot) instanceof SnapshotFileCallback node) {
-                channel = FileChannel.open(file);
-                return node.processFile(snapshot, source(this::discard), inline);
+        SnapshotFile complete = new SnapshotFile() {
+            @Override
+            public boolean isInline() {
+                return inline;
             }
-            return passToReceiver(
-                    snapshot, stored -> posts.requireNode(attachment, stored).processSnapshot(stored));
+
+            @Override
+            public SnapshotSource open() throws IOException {
+                channel = FileChannel.open(file);
+                return source(StagedSnapshot.this::discard);
+            }
+
+            @Override
+            public CompletionStage<Void> store(RaftCallback raft) throws IOException {
+                return passToReceiver(snapshot, stored -> {
+                    // The node may have detached while the receiver was storing the data.
+                    posts.requireNode(attachment, stored);
+                    return raft.process(stored);
+                });
+            }
+        };
+        try {
+            return posts.requireNode(attachment, snapshot).processSnapshot(snapshot, complete);
         } catch (IOException e) {
             return CompletableFuture.failedStage(SnapshotRejectedException.notSaved(e));
         } catch (Throwable e) {

@@ -226,10 +226,8 @@ public final class Uploads {
     }
 
     private InboundUpload begin(Peer sender, Offer offer) throws IOException {
-        PeerUnreachableException refusal = environment
-                .node()
-                .attachment()
-                .fileReader()
+        PeerUnreachableException refusal = Optional.ofNullable(
+                        environment.node().attachment().node())
                 .flatMap(node -> node.snapshotRefusal(sender.id()))
                 .orElse(null);
         if (refusal != null) {

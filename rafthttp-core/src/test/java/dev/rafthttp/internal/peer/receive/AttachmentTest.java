@@ -37,7 +37,7 @@ class AttachmentTest {
 
     @Test
     void shouldCloseStreamThatWasRequestedBeforeNodeWasReplaced() {
-        environment.node().replace(next);
+        environment.node().replace(PeerFixture.node(next));
         peer.streams().nodeReplaced();
 
         StreamReceiver stream =
@@ -50,7 +50,7 @@ class AttachmentTest {
     void shouldRejectMessagesUntilStreamOfDetachedNodeIsClosed() {
         StreamReceiver stream =
                 peer.streams().accept(StreamType.MESSAGE, first, new ScriptedInbound(), PeerHarness.MAX_SILENCE);
-        environment.node().replace(next);
+        environment.node().replace(PeerFixture.node(next));
 
         stream.receive(PeerHarness.frames(TestMessages.heartbeat(1), TestMessages.proposal(2)));
 
@@ -65,7 +65,7 @@ class AttachmentTest {
         fixture.raft.backpressure().holdWhen(message -> true);
         propose(first, group, 1);
         propose(first, group, 2);
-        environment.node().replace(next);
+        environment.node().replace(PeerFixture.node(next));
         peer.streams().nodeReplaced();
 
         propose(first, group, 3);

@@ -239,7 +239,7 @@ class StreamWriterStressIT {
                     new MemberId(2),
                     Dialect.PUSH,
                     new Listeners(List.<TransportListener>of(id -> this::record), scheduler),
-                    new RaftReports(new RecordingCallback(), Runnable::run, scheduler),
+                    new RaftReports(PeerFixture.node(new RecordingCallback()), Runnable::run, scheduler),
                     scheduler,
                     Level.WARN);
             for (int[] last : lastWritten) {

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.TestSnapshots;
 import dev.rafthttp.internal.memory.Quota;
@@ -370,7 +371,7 @@ class InboundUploadTest {
         String id = offer(5, CONTENT.size()).id();
         part(id, 0, CONTENT);
 
-        receiver.environment.node().replace(receiver.member.raft);
+        receiver.environment.node().replace(PeerFixture.node(receiver.member.raft));
 
         assertThat(request(new Complete(id, CONTENT.size(), digest(CONTENT)))).isInstanceOf(Rejected.class);
         assertThat(receiver.received).isEmpty();
