@@ -23,6 +23,8 @@ import dev.rafthttp.session.RaftMessage;
 import dev.rafthttp.session.Result;
 import dev.rafthttp.session.ToNode;
 import dev.rafthttp.session.Welcome;
+import dev.rafthttp.sidecarclient.internal.Connection;
+import dev.rafthttp.sidecarclient.internal.Endpoint;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.net.SocketTimeoutException;

@@ -26,6 +26,7 @@ import dev.rafthttp.internal.node.ExecutorHandoff;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.Hello;
+import dev.rafthttp.sidecarclient.internal.Endpoint;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.io.InputStream;

@@ -5,7 +5,7 @@ import static dev.rafthttp.session.ToNode.FrameCase.END;
 import static dev.rafthttp.session.ToNode.FrameCase.READY;
 import static dev.rafthttp.session.ToNode.FrameCase.RESULT;
 import static dev.rafthttp.session.ToNode.FrameCase.WAITING;
-import static dev.rafthttp.sidecarclient.Connection.CHUNK_BYTES;
+import static dev.rafthttp.sidecarclient.internal.Connection.CHUNK_BYTES;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
@@ -31,6 +31,7 @@ import dev.rafthttp.session.Result;
 import dev.rafthttp.session.SendSnapshot;
 import dev.rafthttp.session.SnapshotOffer;
 import dev.rafthttp.session.ToNode;
+import dev.rafthttp.sidecarclient.internal.Connection;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,4 +1,4 @@
-package dev.rafthttp.sidecarclient;
+package dev.rafthttp.sidecarclient.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -30,12 +30,16 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A blocking connection that carries frames. After {@link #open}, one thread may read while another writes. It has no
  * timeouts of its own: any thread may call {@link #close}, which makes blocked calls fail.
  */
-final class Connection {
+public final class Connection {
+    private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
+
     /** For a session. Small, because a heartbeat cannot overtake data in a socket buffer. */
     private static final int SOCKET_BUFFER_BYTES = 128 << 10;
 
@@ -46,7 +50,7 @@ final class Connection {
     private static final int TRANSFER_BUFFER_BYTES = 1 << 10;
 
     /** The size of a snapshot chunk, and the limit of a transfer's system calls. */
-    static final int CHUNK_BYTES = 128 << 10;
+    public static final int CHUNK_BYTES = 128 << 10;
 
     /** The size limit of a frame, to which a session adds the limit for messages; see rule 11 of the protocol. */
     private static final int BASE_FRAME_BYTES = 2 << 20;
@@ -75,17 +79,17 @@ final class Connection {
         out = CodedOutputStream.newInstance(new Output(), bufferBytes);
     }
 
-    static Connection forSession(Endpoint endpoint) {
+    public static Connection forSession(Endpoint endpoint) {
         return new Connection(endpoint, true);
     }
 
     /** Returns a connection for one snapshot. The operating system sizes its socket buffers. */
-    static Connection forTransfer(Endpoint endpoint) {
+    public static Connection forTransfer(Endpoint endpoint) {
         return new Connection(endpoint, false);
     }
 
     /** Connects and upgrades to the session protocol. */
-    void open() throws IOException {
+    public void open() throws IOException {
         connect();
         if (endpoint.url().getScheme().equals("https")) {
             startTls();
@@ -157,20 +161,20 @@ final class Connection {
     }
 
     /** Buffers a frame until {@link #flush}. */
-    void write(FromNode frame) throws IOException {
+    public void write(FromNode frame) throws IOException {
         out.writeMessageNoTag(frame);
     }
 
-    void flush() throws IOException {
+    public void flush() throws IOException {
         out.flush();
     }
 
-    void writeAndFlush(FromNode.Builder frame) throws IOException {
+    public void writeAndFlush(FromNode.Builder frame) throws IOException {
         write(frame.build());
         flush();
     }
 
-    void shutdownOutput() throws IOException {
+    public void shutdownOutput() throws IOException {
         SSLSocket secure = tls;
         if (secure == null) {
             channel().shutdownOutput();
@@ -179,12 +183,12 @@ final class Connection {
         }
     }
 
-    void allowMessages(long maxMessageBytes) {
+    public void allowMessages(long maxMessageBytes) {
         maxFrameBytes = BASE_FRAME_BYTES + maxMessageBytes;
     }
 
     /** Reads the next frame, whose {@code bytes} fields share one array. */
-    ToNode read() throws IOException {
+    public ToNode read() throws IOException {
         long size = readLength();
         if (Long.compareUnsigned(size, maxFrameBytes) > 0) {
             throw new ProtocolException("frame of " + Long.toUnsignedString(size) + " bytes exceeds the limit of "
@@ -214,17 +218,17 @@ final class Connection {
     }
 
     /** Discards input until the connection ends, and then throws. */
-    void discardInput() throws IOException {
+    public void discardInput() throws IOException {
         in.transferTo(OutputStream.nullOutputStream());
     }
 
     /** Returns how long the current read has waited for a byte, or 0 if no thread is reading. */
-    long silentNanos() {
+    public long silentNanos() {
         return isReading ? System.nanoTime() - readStartNanos : 0;
     }
 
     /** Closes the channel beneath TLS, because closing an SSLSocket waits for a blocked write. */
-    void close() {
+    public void close() {
         isClosed = true;
         SocketChannel socket = channel;
         try {
@@ -232,7 +236,7 @@ final class Connection {
                 socket.close();
             }
         } catch (IOException e) {
-            Reports.LOG.warn("failed to close a connection to the sidecar at {}", endpoint.url(), e);
+            LOG.warn("failed to close a connection to the sidecar at {}", endpoint.url(), e);
         }
     }
 
@@ -280,7 +284,7 @@ final class Connection {
     }
 
     /** A stream that implements only the array form of {@code read}. */
-    abstract static class BulkInputStream extends InputStream {
+    public abstract static class BulkInputStream extends InputStream {
         @Override
         public abstract int read(byte[] bytes, int offset, int length) throws IOException;
 

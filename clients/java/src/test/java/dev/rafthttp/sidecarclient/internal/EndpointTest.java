@@ -1,4 +1,4 @@
-package dev.rafthttp.sidecarclient;
+package dev.rafthttp.sidecarclient.internal;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

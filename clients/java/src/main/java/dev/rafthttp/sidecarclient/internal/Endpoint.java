@@ -1,4 +1,4 @@
-package dev.rafthttp.sidecarclient;
+package dev.rafthttp.sidecarclient.internal;
 
 import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.net.UrlHost;
@@ -18,16 +18,16 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /** The address of a sidecar, and the credentials for connecting to it. */
-record Endpoint(
+public record Endpoint(
         URI url,
         @Nullable Credential<String> token,
         @Nullable Credential<SSLContext> tls) {
     /** A value that is loaded again for each connection, so that it can be rotated. */
-    interface Credential<T> {
+    public interface Credential<T> {
         T load() throws IOException;
     }
 
-    Endpoint {
+    public Endpoint {
         boolean isValid = switch (String.valueOf(url.getScheme())) {
             case "unix" -> url.getAuthority() == null && url.getPath() != null;
             case "http", "https" -> UrlHost.of(url).port() > 0;
@@ -62,7 +62,7 @@ record Endpoint(
                 + "\r\n";
     }
 
-    static String checkToken(String text) throws IOException {
+    public static String checkToken(String text) throws IOException {
         String token = text.strip();
         if (!token.matches("[!-~]+")) {
             throw new IOException("the token is empty, or contains whitespace or non-ASCII characters; save it as one"
@@ -72,7 +72,7 @@ record Endpoint(
     }
 
     /** Returns a context that trusts only the certificates in a PEM file. */
-    static SSLContext trusting(Path caFile) throws IOException {
+    public static SSLContext trusting(Path caFile) throws IOException {
         try {
             return TlsMaterial.load(PeerTls.trustOnly(caFile)).newContext();
         } catch (TlsFilesException e) {
