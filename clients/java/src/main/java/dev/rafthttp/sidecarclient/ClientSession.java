@@ -12,7 +12,6 @@ import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.node.CallbackNode;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.FromNode;
 import dev.rafthttp.session.Goodbye;
@@ -25,8 +24,8 @@ import dev.rafthttp.session.ToNode;
 import dev.rafthttp.session.Welcome;
 import dev.rafthttp.sidecarclient.internal.Connection;
 import dev.rafthttp.sidecarclient.internal.Endpoint;
+import dev.rafthttp.sidecarclient.internal.Frames;
 import java.io.IOException;
-import java.net.ProtocolException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.Queue;
@@ -54,9 +53,6 @@ final class ClientSession {
 
     /** The limit for silence and for a suspension of this process. The sidecar uses the same. */
     private static final int TIMEOUT_SECONDS = 4;
-
-    /** No sidecar has a higher size limit. */
-    private static final long MAX_MESSAGE_BYTES = 512 << 20;
 
     private static final FromNode PING =
             FromNode.newBuilder().setPing(Ping.getDefaultInstance()).build();
@@ -95,7 +91,16 @@ final class ClientSession {
             RateLimitedLogger deliveryLog,
             Executor threads,
             ScheduledExecutorService timer,
-            LongSupplier clock) {}
+            LongSupplier clock) {
+        /** Returns the cause of a goodbye, or throws it if the client must stop. */
+        IOException goodbye(Goodbye goodbye) {
+            return switch (goodbye.getReason()) {
+                case REASON_WRONG_MEMBER -> throw new WrongSidecarException(goodbye.getDetail());
+                case REASON_REMOVED -> throw new RemovedMemberException(member, goodbye.getDetail());
+                default -> new IOException("closed by the sidecar: " + goodbye.getDetail());
+            };
+        }
+    }
 
     /** A task that may block or throw. */
     interface Task {
@@ -104,7 +109,7 @@ final class ClientSession {
 
     ClientSession(Context context) {
         this.context = context;
-        connection = Connection.forSession(context.endpoint);
+        connection = Connection.forSession(context.endpoint, context::goodbye);
         outbox = new MessageQueues<>(context.limits.sendQueueBytes());
         inbox = new SessionInbox(context, this::isLive);
     }
@@ -122,11 +127,11 @@ final class ClientSession {
             // The Hello counts as the first ping, so that a suspension during the handshake ends the session too.
             lastTickNanos = context.clock.getAsLong();
             connection.writeAndFlush(FromNode.newBuilder().setHello(hello));
-            welcome = read(connection, ToNode.FrameCase.WELCOME).getWelcome();
+            welcome = connection.expect(ToNode.FrameCase.WELCOME).getWelcome();
         } finally {
             deadline.cancel(false);
         }
-        connection.allowMessages(maxMessageBytes());
+        connection.allowMessages(welcome);
         long now = context.clock.getAsLong();
         if (!isLive(now)) {
             return;
@@ -153,17 +158,27 @@ final class ClientSession {
         }
     }
 
+    /** Runs a task of a snapshot transfer on its own thread, and fails the transfer if the task throws. */
+    void start(CompletableFuture<Void> transfer, Task task) {
+        if (transfer.isDone()) {
+            return;
+        }
+        context.threads.execute(() -> {
+            try {
+                task.run();
+            } catch (Throwable e) {
+                checkSuspension();
+                transfer.completeExceptionally(Failures.cause(e));
+            }
+        });
+    }
+
     Welcome welcome() {
         return welcome;
     }
 
     long maxMessageBytes() {
-        return atMost(welcome.getMaxMessageBytes(), MAX_MESSAGE_BYTES);
-    }
-
-    /** Limits a {@code uint64}, which Java may see as negative. */
-    static long atMost(long unsigned, long limit) {
-        return Long.compareUnsigned(unsigned, limit) < 0 ? unsigned : limit;
+        return Connection.maxMessageBytes(welcome);
     }
 
     /** Queues a message, or reports it as lost. */
@@ -171,7 +186,7 @@ final class ClientSession {
         MessageType type = envelope.message().getType();
         recipients.add(envelope.peer());
         if (!outbox.offer(
-                () -> FromNode.newBuilder().setMessage(encode(envelope)).build(),
+                () -> FromNode.newBuilder().setMessage(Frames.encode(envelope)).build(),
                 MessageQueues.weight(envelope.message()),
                 type != MessageType.MsgApp && type != MessageType.MsgProp)) {
             if (isClosing || hasEnded()) {
@@ -263,7 +278,7 @@ final class ClientSession {
     }
 
     /** Dispatches the sidecar's frames until the session ends. */
-    void read(Snapshots snapshots) throws IOException {
+    void read(InboundSnapshots snapshots) throws IOException {
         boolean isDraining = false;
         while (!hasEnded()) {
             ToNode frame = connection.read();
@@ -284,46 +299,24 @@ final class ClientSession {
                 case DRAINING -> {
                     if (!isDraining) {
                         isDraining = true;
-                        Duration grace =
-                                Duration.ofMillis(atMost(frame.getDraining().getGraceMillis(), Integer.MAX_VALUE));
+                        Duration grace = Duration.ofMillis(
+                                Frames.atMost(frame.getDraining().getGraceMillis(), Integer.MAX_VALUE));
                         Reports.LOG.info("the sidecar is shutting down within {} ms", grace.toMillis());
                         context.reports.toListener(listener -> listener.onDraining(grace));
                     }
                 }
-                case GOODBYE -> throw goodbye(frame.getGoodbye());
+                case GOODBYE -> throw context.goodbye(frame.getGoodbye());
                 default -> {}
             }
         }
     }
 
-    /** Reads up to the next frame of one of the given kinds. */
-    ToNode read(Connection source, ToNode.FrameCase... kinds) throws IOException {
-        while (true) {
-            ToNode frame = source.read();
-            if (frame.hasGoodbye()) {
-                throw goodbye(frame.getGoodbye());
-            }
-            if (Set.of(kinds).contains(frame.getFrameCase())) {
-                return frame;
-            }
-        }
-    }
-
-    /** Returns the cause of a goodbye, or throws it if the client must stop. */
-    private IOException goodbye(Goodbye goodbye) {
-        return switch (goodbye.getReason()) {
-            case REASON_WRONG_MEMBER -> throw new WrongSidecarException(goodbye.getDetail());
-            case REASON_REMOVED -> throw new RemovedMemberException(context.member, goodbye.getDetail());
-            default -> new IOException("closed by the sidecar: " + goodbye.getDetail());
-        };
-    }
-
     private void receive(RaftMessage frame) throws IOException {
         Envelope envelope;
         try {
-            envelope = decode(frame);
+            envelope = Frames.decode(frame);
         } catch (InvalidProtocolBufferException e) {
-            context.deliveryLog.warn("dropped a message from member {}: {}", sender(frame), Failures.brief(e));
+            context.deliveryLog.warn("dropped a message from member {}: {}", Frames.sender(frame), Failures.brief(e));
             return;
         }
         if (envelope.message().getType() == MessageType.MsgSnap) {
@@ -384,24 +377,5 @@ final class ClientSession {
     /** Waits for the session to end, and returns the cause. */
     Exception endCause() {
         return ended.join();
-    }
-
-    static RaftMessage encode(Envelope envelope) {
-        return RaftMessage.newBuilder()
-                .setMember(envelope.peer().value())
-                .setGroup(envelope.group())
-                .setRaftpb(envelope.message().toByteString())
-                .build();
-    }
-
-    static Envelope decode(RaftMessage frame) throws IOException {
-        return new Envelope(sender(frame), frame.getGroup(), Message.parseFrom(frame.getRaftpb()));
-    }
-
-    static MemberId sender(RaftMessage frame) throws ProtocolException {
-        if (frame.getMember() == 0) {
-            throw new ProtocolException("the sidecar sent a message without a sender");
-        }
-        return new MemberId(frame.getMember());
     }
 }

@@ -89,7 +89,8 @@ public final class SidecarClient implements RaftTransport {
     private final ThreadPoolExecutor reportThread;
     private final ClientSession.Context context;
     private final MemberTable peers;
-    private final Snapshots snapshots;
+    private final InboundSnapshots inboundSnapshots;
+    private final OutboundSnapshots outboundSnapshots;
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
     /** Guards writes to the following fields, and is notified when they change. */
@@ -150,7 +151,8 @@ public final class SidecarClient implements RaftTransport {
                 threads,
                 timer,
                 builder.clock);
-        snapshots = new Snapshots(context, builder.snapshotHandler, builder.snapshotReceiver);
+        inboundSnapshots = new InboundSnapshots(context, builder.snapshotHandler, builder.snapshotReceiver);
+        outboundSnapshots = new OutboundSnapshots(context);
     }
 
     /**
@@ -185,7 +187,7 @@ public final class SidecarClient implements RaftTransport {
     }
 
     private void keepSession() {
-        snapshots.deleteLeftovers();
+        inboundSnapshots.deleteLeftovers();
         Duration backoff = MIN_BACKOFF;
         String lastProblem = "";
         for (ClientSession session = nextSession(); session != null; session = nextSession()) {
@@ -236,7 +238,7 @@ public final class SidecarClient implements RaftTransport {
         LOG.info("member {} connected to the sidecar at {}", context.member(), url());
         setConnected(session);
         context.reports().toListener(SidecarListener::onConnect);
-        session.run(() -> session.read(snapshots));
+        session.run(() -> session.read(inboundSnapshots));
         setConnected(null);
         context.reports().toListener(listener -> listener.onDisconnect(session.endCause()));
         return true;
@@ -281,7 +283,7 @@ public final class SidecarClient implements RaftTransport {
     public void send(Envelope envelope) {
         ClientSession session = connected;
         if (envelope.message().getType() == MessageType.MsgSnap) {
-            snapshots.sendInline(session, envelope);
+            outboundSnapshots.sendInline(session, envelope);
         } else if (isStopped) {
             LOG.debug("dropped a message to member {}: the sidecar client has stopped", envelope.peer());
         } else if (session == null) {
@@ -302,7 +304,7 @@ public final class SidecarClient implements RaftTransport {
             throw new IllegalArgumentException(
                     "cannot send " + snapshot.message().getType() + " as a snapshot");
         }
-        return snapshots.send(connected, snapshot, data, false);
+        return outboundSnapshots.send(connected, snapshot, data, false);
     }
 
     /**
@@ -312,7 +314,7 @@ public final class SidecarClient implements RaftTransport {
      * @param size the size in bytes, or -1 if it is unknown
      */
     public CompletableFuture<Void> sendSnapshot(Envelope snapshot, InputStream data, long size) {
-        return sendSnapshot(snapshot, new Snapshots.StreamSource(data, size));
+        return sendSnapshot(snapshot, new StreamSource(data, size));
     }
 
     /**
@@ -401,7 +403,7 @@ public final class SidecarClient implements RaftTransport {
         stop(null);
         if (!context.reports().isCurrentThread()) {
             // The caller may shut its executor down next, so submit the last reports first.
-            CompletableFuture.allOf(snapshots.allReported(), stopped.exceptionally(failure -> null))
+            CompletableFuture.allOf(outboundSnapshots.allReported(), stopped.exceptionally(failure -> null))
                     .completeOnTimeout(null, REPORT_TIMEOUT.toNanos(), NANOSECONDS)
                     .join();
             onExecutor.ifPresent(handoff -> handoff.flush(REPORT_TIMEOUT.toMillis()));

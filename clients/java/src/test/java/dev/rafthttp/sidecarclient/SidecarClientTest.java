@@ -46,6 +46,7 @@ import dev.rafthttp.session.Result;
 import dev.rafthttp.session.ToNode;
 import dev.rafthttp.session.Waiting;
 import dev.rafthttp.session.Welcome;
+import dev.rafthttp.sidecarclient.internal.Frames;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.GeneratedData;
@@ -287,7 +288,7 @@ class SidecarClientTest {
         });
         Wire sidecar = connect();
 
-        sidecar.write(ToNode.newBuilder().setMessage(ClientSession.encode(new Envelope(PEER, 7, message(MsgApp, 1)))));
+        sidecar.write(ToNode.newBuilder().setMessage(Frames.encode(new Envelope(PEER, 7, message(MsgApp, 1)))));
         sidecar.write(ToNode.newBuilder()
                 .setLoss(dev.rafthttp.session.Loss.newBuilder()
                         .setMember(PEER.value())
@@ -372,8 +373,7 @@ class SidecarClientTest {
         raft.onProcess(message -> clock.addAndGet(SECONDS.toNanos(4)));
         Wire sidecar = connect();
         for (int i = 1; i <= 100; i++) {
-            sidecar.write(
-                    ToNode.newBuilder().setMessage(ClientSession.encode(new Envelope(PEER, group, message(type, i)))));
+            sidecar.write(ToNode.newBuilder().setMessage(Frames.encode(new Envelope(PEER, group, message(type, i)))));
         }
         awaitRead(sidecar);
 
@@ -463,7 +463,7 @@ class SidecarClientTest {
                     .build(raft);
             Envelope append = new Envelope(PEER, 7, withMebibyte(message(MsgApp, 1)));
 
-            connect().write(ToNode.newBuilder().setMessage(ClientSession.encode(append)));
+            connect().write(ToNode.newBuilder().setMessage(Frames.encode(append)));
 
             if (fits) {
                 await().until(() -> raft.processed().contains(append.message()));
@@ -667,7 +667,7 @@ class SidecarClientTest {
                 waitsForNode
                         ? ToNode.newBuilder().setWaiting(Waiting.getDefaultInstance())
                         : ToNode.newBuilder().setResult(Result.getDefaultInstance()));
-        assertThat(ClientSession.decode(new Wire().first.getSendSnapshot().getMessage()))
+        assertThat(Frames.decode(new Wire().first.getSendSnapshot().getMessage()))
                 .isEqualTo(Envelope.of(message(MsgSnap, 32)));
     }
 
@@ -883,7 +883,7 @@ class SidecarClientTest {
         }
 
         void deliver(Message message) throws IOException {
-            write(ToNode.newBuilder().setMessage(ClientSession.encode(Envelope.of(message))));
+            write(ToNode.newBuilder().setMessage(Frames.encode(Envelope.of(message))));
         }
 
         /** Returns the next frame other than a ping. */
@@ -893,7 +893,7 @@ class SidecarClientTest {
         }
 
         Message readMessage() throws IOException {
-            return ClientSession.decode(read().getMessage()).message();
+            return Frames.decode(read().getMessage()).message();
         }
     }
 }

@@ -7,8 +7,12 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.internal.net.SelfConnection;
 import dev.rafthttp.internal.net.UrlHost;
+import dev.rafthttp.session.FetchSnapshot;
 import dev.rafthttp.session.FromNode;
+import dev.rafthttp.session.Goodbye;
+import dev.rafthttp.session.SnapshotOffer;
 import dev.rafthttp.session.ToNode;
+import dev.rafthttp.session.Welcome;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -24,6 +28,8 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SocketChannel;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLParameters;
@@ -34,10 +40,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A blocking connection that carries frames. After {@link #open}, one thread may read while another writes. It has no
- * timeouts of its own: any thread may call {@link #close}, which makes blocked calls fail.
+ * The node's side of a blocking connection to a sidecar. After {@link #open}, one thread may read while another writes.
+ * It has no timeouts of its own: any thread may call {@link #close}, which makes blocked calls fail.
  */
-public final class Connection {
+public final class Connection implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
 
     /** For a session. Small, because a heartbeat cannot overtake data in a socket buffer. */
@@ -55,10 +61,14 @@ public final class Connection {
     /** The size limit of a frame, to which a session adds the limit for messages; see rule 11 of the protocol. */
     private static final int BASE_FRAME_BYTES = 2 << 20;
 
+    /** No sidecar has a higher size limit. */
+    private static final long MAX_MESSAGE_BYTES = 512 << 20;
+
     private static final int MAX_RESPONSE_BYTES = 8 << 10;
     private static final Pattern CONTENT_LENGTH = Pattern.compile("(?im)^content-length: *(\\d{1,3})$");
 
     private final Endpoint endpoint;
+    private final Function<Goodbye, IOException> goodbyes;
     private final boolean isSession;
     private final int maxCallBytes;
     private final InputStream in;
@@ -70,8 +80,9 @@ public final class Connection {
     private volatile boolean isReading;
     private volatile long readStartNanos;
 
-    private Connection(Endpoint endpoint, boolean isSession) {
+    private Connection(Endpoint endpoint, Function<Goodbye, IOException> goodbyes, boolean isSession) {
         this.endpoint = endpoint;
+        this.goodbyes = goodbyes;
         this.isSession = isSession;
         maxCallBytes = isSession ? SESSION_BUFFER_BYTES : CHUNK_BYTES;
         int bufferBytes = isSession ? SESSION_BUFFER_BYTES : TRANSFER_BUFFER_BYTES;
@@ -79,13 +90,14 @@ public final class Connection {
         out = CodedOutputStream.newInstance(new Output(), bufferBytes);
     }
 
-    public static Connection forSession(Endpoint endpoint) {
-        return new Connection(endpoint, true);
+    /** @param goodbyes returns or throws the failure for a goodbye that arrives instead of an expected frame */
+    public static Connection forSession(Endpoint endpoint, Function<Goodbye, IOException> goodbyes) {
+        return new Connection(endpoint, goodbyes, true);
     }
 
     /** Returns a connection for one snapshot. The operating system sizes its socket buffers. */
-    public static Connection forTransfer(Endpoint endpoint) {
-        return new Connection(endpoint, false);
+    public static Connection forTransfer(Endpoint endpoint, Function<Goodbye, IOException> goodbyes) {
+        return new Connection(endpoint, goodbyes, false);
     }
 
     /** Connects and upgrades to the session protocol. */
@@ -183,8 +195,36 @@ public final class Connection {
         }
     }
 
-    public void allowMessages(long maxMessageBytes) {
-        maxFrameBytes = BASE_FRAME_BYTES + maxMessageBytes;
+    /** Raises the frame limit by the size limit for messages. */
+    public void allowMessages(Welcome welcome) {
+        maxFrameBytes = BASE_FRAME_BYTES + maxMessageBytes(welcome);
+    }
+
+    public static long maxMessageBytes(Welcome welcome) {
+        return Frames.atMost(welcome.getMaxMessageBytes(), MAX_MESSAGE_BYTES);
+    }
+
+    /** Opens this connection, and requests the data of a snapshot that was offered in a session. */
+    public SnapshotChunks fetch(Welcome session, SnapshotOffer offer) throws IOException {
+        open();
+        writeAndFlush(FromNode.newBuilder()
+                .setFetchSnapshot(FetchSnapshot.newBuilder()
+                        .setSession(session.getSession())
+                        .setId(offer.getId())));
+        return new SnapshotChunks(this, Frames.atMost(offer.getSize(), Long.MAX_VALUE));
+    }
+
+    /** Reads up to the next frame of one of the given kinds, and fails at a goodbye. */
+    public ToNode expect(ToNode.FrameCase... kinds) throws IOException {
+        while (true) {
+            ToNode frame = read();
+            if (frame.hasGoodbye()) {
+                throw goodbyes.apply(frame.getGoodbye());
+            }
+            if (Set.of(kinds).contains(frame.getFrameCase())) {
+                return frame;
+            }
+        }
     }
 
     /** Reads the next frame, whose {@code bytes} fields share one array. */
@@ -228,6 +268,7 @@ public final class Connection {
     }
 
     /** Closes the channel beneath TLS, because closing an SSLSocket waits for a blocked write. */
+    @Override
     public void close() {
         isClosed = true;
         SocketChannel socket = channel;
@@ -284,7 +325,7 @@ public final class Connection {
     }
 
     /** A stream that implements only the array form of {@code read}. */
-    public abstract static class BulkInputStream extends InputStream {
+    abstract static class BulkInputStream extends InputStream {
         @Override
         public abstract int read(byte[] bytes, int offset, int length) throws IOException;
 
