@@ -27,7 +27,7 @@ enum ShippedModule {
     RELAY("apps/relay", ADMIN),
     NEMESIS("apps/nemesis", SIDECAR, RELAY, SAFETY),
     JUNIT("apps/junit", NEMESIS, SIDECAR_CLIENT),
-    CLI("apps/cli", NEMESIS),
+    CLI("apps/cli", NEMESIS, SIDECAR_CLIENT),
     KVSTORE("examples/microraft", MICRORAFT);
 
     /** The main classes of all modules. */

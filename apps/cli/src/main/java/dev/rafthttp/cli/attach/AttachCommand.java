@@ -1,16 +1,21 @@
 package dev.rafthttp.cli.attach;
 
 import com.google.gson.JsonObject;
+import dev.rafthttp.admin.client.TrustedCa;
 import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.admin.config.SidecarAddress;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.tap.TapClient;
 import dev.rafthttp.cli.tap.TapSource;
 import dev.rafthttp.session.Hello;
+import dev.rafthttp.sidecarclient.internal.Endpoint;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.net.URI;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import picocli.CommandLine.Command;
@@ -68,10 +73,20 @@ public final class AttachCommand implements Callable<Integer> {
     public Integer call() throws InterruptedException {
         log.apply();
         try {
-            return new JsonNode(new Dialer(source), hello(), out, err).run(in, keepOpen, stop) ? 0 : EXIT_REJECTED;
+            return new JsonNode(endpoint(), hello(), out, err).run(in, keepOpen, stop) ? 0 : EXIT_REJECTED;
         } catch (IOException e) {
             throw new CannotRunException("session with " + source.url() + " ended: " + e.getMessage(), e);
         }
+    }
+
+    private Endpoint endpoint() {
+        URI url = source.url();
+        Optional<TrustedCa> trusted =
+                source.trustedCa().filter(ca -> url.getScheme().equals("https"));
+        return new Endpoint(
+                url.getScheme().equals(SidecarAddress.UNIX) ? URI.create("unix:" + url.getRawPath()) : url,
+                source.token().isPresent() ? source.token().get()::get : null,
+                trusted.isPresent() ? trusted.get()::reload : null);
     }
 
     private Hello hello() throws InterruptedException {

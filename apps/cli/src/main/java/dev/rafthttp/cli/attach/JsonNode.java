@@ -15,13 +15,15 @@ import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.FromNode;
+import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.session.Hello;
 import dev.rafthttp.session.Ping;
 import dev.rafthttp.session.RaftMessage;
 import dev.rafthttp.session.SnapshotOffer;
 import dev.rafthttp.session.ToNode;
 import dev.rafthttp.sidecar.session.Outgoing;
-import dev.rafthttp.sidecar.session.SessionSocket;
+import dev.rafthttp.sidecarclient.internal.Connection;
+import dev.rafthttp.sidecarclient.internal.Endpoint;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -65,7 +67,7 @@ final class JsonNode {
      */
     private static final Duration LINGER = Duration.ofMillis(500);
 
-    private final Dialer dialer;
+    private final Endpoint endpoint;
     private final Hello hello;
     private final PrintStream out;
     private final PrintStream err;
@@ -92,8 +94,8 @@ final class JsonNode {
         void run() throws IOException, InterruptedException;
     }
 
-    JsonNode(Dialer dialer, Hello hello, PrintStream out, PrintStream err) {
-        this.dialer = dialer;
+    JsonNode(Endpoint endpoint, Hello hello, PrintStream out, PrintStream err) {
+        this.endpoint = endpoint;
         this.hello = hello;
         this.out = out;
         this.err = err;
@@ -150,35 +152,38 @@ final class JsonNode {
     }
 
     private void receive(InputStream in, boolean keepOpen) throws IOException {
-        try (SessionSocket socket = dialer.dial()) {
-            socket.write(FromNode.newBuilder().setHello(hello));
-            start(() -> ping(socket));
-            ToNode frame = socket.read(ToNode.parser());
-            InlineSnapshots snapshots =
-                    new InlineSnapshots(dialer, frame.getWelcome().getSession());
+        try (Connection connection = Connection.forSession(endpoint, JsonNode::failure)) {
+            connection.open();
+            connection.writeAndFlush(FromNode.newBuilder().setHello(hello));
+            start(() -> ping(connection));
+            ToNode frame = connection.read();
+            InlineSnapshots snapshots = new InlineSnapshots(endpoint, frame.getWelcome());
             while (true) {
                 readDeadline = OptionalLong.empty();
                 onFrame(frame, snapshots);
                 if (frame.hasWelcome()) {
-                    maxMessageBytes = frame.getWelcome().getMaxMessageBytes();
-                    start(() -> sendAll(in, socket, snapshots, keepOpen));
+                    connection.allowMessages(frame.getWelcome());
+                    maxMessageBytes = Connection.maxMessageBytes(frame.getWelcome());
+                    start(() -> sendAll(in, connection, snapshots, keepOpen));
                 }
                 readDeadline = after(READ_TIMEOUT);
-                frame = socket.read(ToNode.parser());
+                frame = connection.read();
             }
         }
     }
 
-    private void ping(SessionSocket socket) throws InterruptedException {
+    private void ping(Connection connection) throws InterruptedException {
         do {
             Thread.sleep(PING_INTERVAL.toMillis());
-        } while (write(socket, FromNode.newBuilder().setPing(Ping.getDefaultInstance())));
+        } while (write(connection, FromNode.newBuilder().setPing(Ping.getDefaultInstance())));
     }
 
     /** Returns false if the connection has failed. The frame reader reports that, after any goodbye. */
-    private static boolean write(SessionSocket socket, FromNode.Builder frame) {
+    private static boolean write(Connection connection, FromNode.Builder frame) {
         try {
-            socket.write(frame);
+            synchronized (connection) {
+                connection.writeAndFlush(frame);
+            }
             return true;
         } catch (IOException e) {
             return false;
@@ -205,7 +210,7 @@ final class JsonNode {
             }
             case GOODBYE -> {
                 print(PRINTER.print(frame));
-                throw new IOException(frame.getGoodbye().getDetail());
+                throw failure(frame.getGoodbye());
             }
             case PING -> {
                 if (exitsOnPing) {
@@ -214,6 +219,10 @@ final class JsonNode {
             }
             default -> {}
         }
+    }
+
+    static IOException failure(Goodbye goodbye) {
+        return new IOException(goodbye.getDetail());
     }
 
     private void fetch(SnapshotOffer offer, InlineSnapshots snapshots) {
@@ -225,7 +234,7 @@ final class JsonNode {
         }
     }
 
-    private void sendAll(InputStream in, SessionSocket socket, InlineSnapshots snapshots, boolean keepOpen)
+    private void sendAll(InputStream in, Connection connection, InlineSnapshots snapshots, boolean keepOpen)
             throws InterruptedException {
         // ISO 8859-1 preserves the bytes, so that the JSON parser can reject invalid UTF-8.
         BufferedReader lines =
@@ -234,7 +243,7 @@ final class JsonNode {
         for (String line = nextLine(lines); line != null; line = nextLine(lines)) {
             number++;
             try {
-                if (!line.isBlank() && !send(number, line, socket, snapshots)) {
+                if (!line.isBlank() && !send(number, line, connection, snapshots)) {
                     return;
                 }
             } catch (IllegalArgumentException e) {
@@ -267,7 +276,7 @@ final class JsonNode {
     }
 
     /** Sends one line, and waits for its result if it has one. Returns false if the connection has failed. */
-    private boolean send(long number, String line, SessionSocket socket, InlineSnapshots snapshots)
+    private boolean send(long number, String line, Connection connection, InlineSnapshots snapshots)
             throws InterruptedException {
         JsonObject json = parse(line);
         FromNode.Builder frame = FromNode.newBuilder();
@@ -276,7 +285,7 @@ final class JsonNode {
                 throw new IllegalArgumentException("invalid membership: expected {\"membership\":{...}} alone");
             }
             ProtoJson.merge(json, frame);
-            if (!write(socket, frame)) {
+            if (!write(connection, frame)) {
                 return false;
             }
             printResult(number, membershipErrors.take());
@@ -298,7 +307,7 @@ final class JsonNode {
                 .setMember(routed.to())
                 .setGroup(routed.group())
                 .setRaftpb(routed.message().toByteString());
-        return write(socket, frame);
+        return write(connection, frame);
     }
 
     /** Rejects a message while its line is known. The sidecar does not check for missing content, but Raft needs it. */
