@@ -20,8 +20,6 @@ import dev.rafthttp.session.Membership;
 import dev.rafthttp.session.Ping;
 import dev.rafthttp.session.RaftMessage;
 import dev.rafthttp.session.ToNode;
-import dev.rafthttp.sidecar.session.SessionApi;
-import dev.rafthttp.sidecar.session.SessionSocket;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -67,7 +65,7 @@ public final class WarmUpExchange implements AutoCloseable {
     private final ClusterId cluster = new ClusterId(randomId());
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
 
-    record Node(long id, URI peerUrl, InetSocketAddress api, SessionSocket session) {}
+    record Node(long id, URI peerUrl, InetSocketAddress api, WarmUpSession session) {}
 
     WarmUpExchange() {}
 
@@ -118,19 +116,16 @@ public final class WarmUpExchange implements AutoCloseable {
         sidecar.start();
 
         InetSocketAddress api = new InetSocketAddress(ANY_PORT.getHost(), sidecar.apiPort());
-        SessionSocket session =
-                new SessionSocket(SocketChannel.open(api).setOption(StandardSocketOptions.TCP_NODELAY, true));
-        resources.push(session);
-        session.writeHeaders(
-                "GET " + SessionApi.PATH + " HTTP/1.1",
-                "Host: localhost\r\n" + Protocol.CLUSTER_ID + ": " + cluster + "\r\n");
-        session.readHeaders();
+        SocketChannel channel = SocketChannel.open(api);
+        resources.push(channel);
+        WarmUpSession session = new WarmUpSession(channel.setOption(StandardSocketOptions.TCP_NODELAY, true));
+        session.upgrade(cluster);
         session.write(FromNode.newBuilder()
                 .setHello(Hello.newBuilder()
                         .setMember(id)
                         .setCluster(cluster.value())
                         .setMerge(true)));
-        if (!session.read(ToNode.parser()).hasWelcome()) {
+        if (!session.read().hasWelcome()) {
             throw new IOException("the temporary sidecar rejected the session");
         }
         return new Node(id, sidecar.peerUrls().get(0), api, session);
@@ -197,7 +192,7 @@ public final class WarmUpExchange implements AutoCloseable {
 
     private static boolean receivesBeforePing(Node node, MessageType type) throws IOException {
         while (true) {
-            ToNode frame = node.session.read(ToNode.parser());
+            ToNode frame = node.session.read();
             if (frame.hasPing()) {
                 return false;
             }
