@@ -4,7 +4,7 @@ import dev.rafthttp.Direction;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.error.CustomResponse;
+import dev.rafthttp.internal.protocol.CustomResponse;
 import dev.rafthttp.internal.tls.CertificateCheck;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.Optional;

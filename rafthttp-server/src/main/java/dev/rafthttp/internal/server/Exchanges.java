@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.server;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.http.AcceptedEndPoint;
 import dev.rafthttp.internal.http.ConnectionLimiter;
+import dev.rafthttp.internal.protocol.CustomResponse;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;

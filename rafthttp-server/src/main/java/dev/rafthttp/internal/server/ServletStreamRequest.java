@@ -2,7 +2,6 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.Direction;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.node.LocalNode.Attachment;
@@ -12,6 +11,7 @@ import dev.rafthttp.internal.peer.receive.BatchReceiver;
 import dev.rafthttp.internal.peer.receive.RequestId;
 import dev.rafthttp.internal.peer.receive.StreamReceiver;
 import dev.rafthttp.internal.protocol.Batch;
+import dev.rafthttp.internal.protocol.CustomResponse;
 import dev.rafthttp.internal.protocol.Extensions;
 import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.protocol.Protocol;

@@ -2,12 +2,12 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.Direction;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.node.RelayHooks.StreamRequest;
 import dev.rafthttp.internal.protocol.Batch;
+import dev.rafthttp.internal.protocol.CustomResponse;
 import dev.rafthttp.internal.protocol.Extensions;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.AdmittedStream.NewStream;

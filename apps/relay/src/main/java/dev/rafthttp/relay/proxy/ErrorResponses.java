@@ -2,8 +2,8 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
-import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.log.LogText;
+import dev.rafthttp.internal.protocol.CustomResponse;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionReason.RequestKind;

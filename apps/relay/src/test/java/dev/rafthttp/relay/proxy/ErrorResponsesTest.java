@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.internal.error.ClusterMismatchException;
-import dev.rafthttp.internal.error.CustomResponse;
 import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.protocol.CustomResponse;
 import dev.rafthttp.relay.fixture.Relays;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;

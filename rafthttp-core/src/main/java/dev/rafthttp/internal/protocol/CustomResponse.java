@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.error;
+package dev.rafthttp.internal.protocol;
 
 import java.util.List;
 import java.util.Map;
