@@ -205,6 +205,12 @@ public enum RejectionReason {
 
     /** Returns the rejection for a snapshot that could not be processed. */
     public static RejectionReason ofSnapshot(Throwable cause) {
+        if (cause instanceof RejectedException rejected) {
+            return rejected.rejection();
+        }
+        if (cause instanceof CustomResponse response) {
+            return response.uploadRejection();
+        }
         if (cause instanceof NodeDetachedException) {
             return NODE_DETACHED;
         }

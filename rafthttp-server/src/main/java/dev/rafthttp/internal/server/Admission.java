@@ -17,6 +17,7 @@ import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.peer.receive.BatchReceiver;
 import dev.rafthttp.internal.protocol.Batch;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.server.AdmittedStream.NewStream;
 import dev.rafthttp.internal.server.AdmittedStream.NextBatch;
@@ -203,7 +204,7 @@ final class Admission {
         for (String encoding : Collections.list(request.getHeaders("Content-Encoding"))) {
             if (!encoding.strip().equalsIgnoreCase("identity")) {
                 String reason = "Content-Encoding " + quoted(encoding) + " is not supported";
-                throw new RejectedException(RejectionReason.BODY_ENCODED, reason, reason);
+                throw RejectedException.explained(RejectionReason.BODY_ENCODED, reason);
             }
         }
     }

@@ -8,6 +8,7 @@ import dev.rafthttp.internal.protocol.Acknowledgement;
 import dev.rafthttp.internal.protocol.Batch;
 import dev.rafthttp.internal.protocol.Batch.Position;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
@@ -89,7 +90,7 @@ final class BatchPost {
     }
 
     private static RejectedException invalid(String reason) {
-        return new RejectedException(RejectionReason.INVALID_BATCH, reason, reason);
+        return RejectedException.explained(RejectionReason.INVALID_BATCH, reason);
     }
 
     /** Returns a responder that writes the result of a batch to the exchange. */

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.runtime.ContentReader;
 import dev.rafthttp.internal.runtime.MinDataRate;
@@ -50,7 +51,8 @@ final class BodyBuffer {
             throw new RejectedException(
                     RejectionReason.POST_TOO_LARGE,
                     "request body exceeds the limit of " + limit + " bytes (size: at least " + bytes + " bytes)",
-                    "the limit is " + limit + " bytes");
+                    "the limit is " + limit + " bytes",
+                    null);
         }
     }
 
@@ -61,7 +63,7 @@ final class BodyBuffer {
      * @throws RejectedException if the body exceeds the size limit
      * @throws dev.rafthttp.internal.error.MemoryLimitException if the memory budget is exhausted
      */
-    void add(ByteBuffer chunk) throws IOException, RejectedException {
+    void add(ByteBuffer chunk) throws IOException {
         minRate.arrived(chunk.remaining());
         checkLength((long) size + chunk.remaining(), limit);
         charge.expect(contentLength);
@@ -86,7 +88,7 @@ final class BodyBuffer {
     void read(HttpServletRequest request, Executor executor, Runnable onComplete, Consumer<Throwable> onFailure) {
         ContentReader.Sink sink = new ContentReader.Sink() {
             @Override
-            public boolean bytes(ByteBuffer chunk) throws IOException, RejectedException {
+            public boolean bytes(ByteBuffer chunk) throws IOException {
                 add(chunk);
                 return true;
             }

@@ -7,6 +7,7 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.http.ClientTrust;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerRegistry;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
@@ -57,7 +58,7 @@ final class CertificateGuard {
             // Omit the expected names from the response, because on a relay they would reveal the next hops to the
             // client.
             throw new RejectedException(
-                    RejectionReason.CERTIFICATE_MISMATCH, reason.get(), "not valid for member " + id);
+                    RejectionReason.CERTIFICATE_MISMATCH, reason.get(), "not valid for member " + id, null);
         }
     }
 

@@ -7,6 +7,7 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import jakarta.servlet.http.HttpServletRequest;
 

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.http.AcceptedEndPoint;
 import dev.rafthttp.internal.http.ConnectionLimiter;
 import dev.rafthttp.internal.protocol.CustomResponse;
+import dev.rafthttp.internal.protocol.RejectedException;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -187,6 +188,19 @@ final class Exchanges {
         } catch (IllegalStateException e) {
             LOG.debug("request already completed after a connection failure", e);
         }
+    }
+
+    /**
+     * Sends a rejection as one line of plain text, like Go's {@code http.Error}.
+     *
+     * @param then run when the write succeeds or fails
+     */
+    static void respond(AsyncContext exchange, RejectedException rejection, Runnable then) {
+        HttpServletResponse response = (HttpServletResponse) exchange.getResponse();
+        response.setStatus(rejection.rejection().status());
+        response.setContentType("text/plain;charset=utf-8");
+        response.setHeader("X-Content-Type-Options", "nosniff");
+        respond(exchange, rejection.body() + "\n", then);
     }
 
     /** Sends the application's response, and completes the exchange. */

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServlet;
@@ -34,8 +35,10 @@ final class GetServlet extends HttpServlet {
         if (!request.getMethod().equals("GET")) {
             response.setHeader("Allow", "GET");
             AsyncContext exchange = Exchanges.open(request);
-            new RejectedException(RejectionReason.METHOD_NOT_ALLOWED, "allowed method: GET")
-                    .respond(exchange, () -> Exchanges.complete(exchange));
+            Exchanges.respond(
+                    exchange,
+                    new RejectedException(RejectionReason.METHOD_NOT_ALLOWED, "allowed method: GET"),
+                    () -> Exchanges.complete(exchange));
             return;
         }
         try {

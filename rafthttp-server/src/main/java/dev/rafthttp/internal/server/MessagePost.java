@@ -16,6 +16,7 @@ import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.CustomResponse;
 import dev.rafthttp.internal.protocol.Messages;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.runtime.ContentReader;
 import dev.rafthttp.internal.snapshot.UploadHeaders;

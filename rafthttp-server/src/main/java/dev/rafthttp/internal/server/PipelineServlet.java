@@ -2,6 +2,7 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.concurrent.LimitedExecutor;
 import dev.rafthttp.internal.link.PeerEnvironment;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.runtime.ContentReader;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;

@@ -9,6 +9,7 @@ import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.runtime.ContentReader;
 import jakarta.servlet.AsyncContext;
@@ -113,10 +114,10 @@ final class Rejections {
                         request.getRequestURI(),
                         quoted(request.getHeader(Protocol.SERVER_FROM)),
                         request.getRemoteAddr(),
-                        rejection.status(),
+                        reason.status(),
                         rejection.body(),
                         rejection.getMessage());
-        rejection.respond(exchange, then);
+        Exchanges.respond(exchange, rejection, then);
     }
 
     /** Returns DEBUG for the rejections that occur in a healthy cluster, and WARN for all others. */

@@ -7,6 +7,7 @@ import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.peer.receive.RequestHistory;
 import dev.rafthttp.internal.peer.receive.RequestId;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -63,6 +64,6 @@ final class ReplayGuard {
     }
 
     private static RejectedException outcomeUnknown(String reason) {
-        return new RejectedException(RejectionReason.OUTCOME_UNKNOWN, reason, reason);
+        return RejectedException.explained(RejectionReason.OUTCOME_UNKNOWN, reason);
     }
 }

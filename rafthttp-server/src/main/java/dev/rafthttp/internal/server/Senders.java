@@ -15,6 +15,7 @@ import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.peer.receive.StreamOrigin;
 import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RemovalCheck;
 import dev.rafthttp.raftpb.Message;
@@ -256,7 +257,8 @@ final class Senders {
                     RejectionReason.DUPLICATE_MEMBER,
                     "two processes claim to be member " + peer.id() + ", connecting from " + existing.get() + " and "
                             + origin,
-                    "at " + existing.get().host() + " and " + origin.host());
+                    "at " + existing.get().host() + " and " + origin.host(),
+                    null);
         }
     }
 

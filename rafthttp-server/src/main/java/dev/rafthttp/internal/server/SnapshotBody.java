@@ -6,6 +6,7 @@ import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.protocol.Messages;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.runtime.MinDataRate;
 import dev.rafthttp.raftpb.Message;
@@ -44,21 +45,20 @@ final class SnapshotBody extends InputStream {
             byte[] prefix = readGrowing(Long.BYTES, charge);
             long length = ByteBuffer.wrap(prefix).getLong();
             if (length < 0 || length > limit) {
-                String detail = "message of " + Long.toUnsignedString(length) + " bytes exceeds the limit of " + limit
-                        + " bytes";
-                throw invalidMessage(detail, "rafthttp: error limit exceeded", new IOException(detail));
+                throw new FrameTooLargeException("message of " + Long.toUnsignedString(length)
+                        + " bytes exceeds the limit of " + limit + " bytes");
             }
             return Messages.parse(UnsafeByteOperations.unsafeWrap(readGrowing((int) length, charge)), limit, charge);
         } catch (MemoryLimitException e) {
             throw new RejectedException(RejectionReason.SNAPSHOT_OUT_OF_MEMORY, e.getMessage(), e);
         } catch (FrameTooLargeException e) {
-            throw invalidMessage(e.getMessage(), "rafthttp: error limit exceeded", new IOException(e));
+            throw invalidMessage(e.getMessage(), "rafthttp: error limit exceeded", e);
         } catch (IOException e) {
             throw invalidMessage("failed to read message: " + Failures.brief(e), String.valueOf(e.getMessage()), e);
         }
     }
 
-    private static RejectedException invalidMessage(String detail, String reason, IOException cause) {
+    private static RejectedException invalidMessage(String detail, String reason, Exception cause) {
         return new RejectedException(RejectionReason.SNAPSHOT_NO_MESSAGE, detail, reason, cause);
     }
 

@@ -13,10 +13,10 @@ import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.CustomResponse;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.runtime.MinDataRate;
 import dev.rafthttp.internal.server.connector.SnapshotSlots;
-import dev.rafthttp.internal.snapshot.receive.SnapshotRejectedException;
 import dev.rafthttp.internal.snapshot.receive.StagedSnapshot;
 import dev.rafthttp.internal.snapshot.receive.Uploads;
 import dev.rafthttp.internal.stats.SnapshotMeter;
@@ -92,7 +92,7 @@ final class SnapshotServlet extends HttpServlet {
     private void respond(AsyncContext exchange, @Nullable Throwable failure) {
         if (failure == null) {
             Exchanges.respond(exchange, HttpServletResponse.SC_NO_CONTENT);
-        } else if (Failures.cause(failure).getCause() instanceof CustomResponse response) {
+        } else if (Failures.cause(failure) instanceof CustomResponse response) {
             Exchanges.respond(exchange, response);
         } else {
             rejections.reject(exchange, rejectionFor(Failures.cause(failure)));
@@ -101,8 +101,7 @@ final class SnapshotServlet extends HttpServlet {
 
     /** Stores the snapshot data and delivers the message to Raft. */
     private CompletionStage<Void> receive(
-            AdmittedPost post, HttpServletRequest request, CompletionStage<Void> senderGone)
-            throws RejectedException, IOException {
+            AdmittedPost post, HttpServletRequest request, CompletionStage<Void> senderGone) throws IOException {
         Optional<MemberId> peer = post.sender().map(Peer::id);
         Optional<String> noSlot = slots.acquire(peer);
         if (noSlot.isPresent()) {
@@ -187,18 +186,24 @@ final class SnapshotServlet extends HttpServlet {
         }
         senderGone.thenRun(staged::abandon);
         try {
-            staged.write(body, 0, environment.executor());
+            write(staged, body);
             // Validate the sender again, because it may have been removed or updated while the data was being read.
             admission.checkSnapshot(post, snapshot.message(), request);
             peer.posts().countReceived(snapshot.message());
             return staged.deliver(peer.posts(), post.attachment(), snapshot, false)
                     .whenComplete((done, failure) -> staged.discard());
-        } catch (IOException e) {
-            staged.discard();
-            throw notSaved(e);
         } catch (Throwable e) {
             staged.discard();
             throw e;
+        }
+    }
+
+    /** WIRE: etcd has one status for every failure to store the data, including a lack of space. */
+    private void write(StagedSnapshot staged, SnapshotBody body) throws RejectedException {
+        try {
+            staged.write(body, 0, environment.executor());
+        } catch (IOException e) {
+            throw notSaved(e);
         }
     }
 
@@ -223,7 +228,7 @@ final class SnapshotServlet extends HttpServlet {
 
     private static RejectedException rejectionFor(Throwable cause) {
         String message = String.valueOf(cause.getMessage());
-        if (cause instanceof SnapshotRejectedException) {
+        if (cause instanceof RejectedException) {
             return notSaved(cause);
         }
         RejectionReason reason = RejectionReason.ofSnapshot(cause);

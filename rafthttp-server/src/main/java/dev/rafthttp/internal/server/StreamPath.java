@@ -3,6 +3,7 @@ package dev.rafthttp.internal.server;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.regex.Matcher;

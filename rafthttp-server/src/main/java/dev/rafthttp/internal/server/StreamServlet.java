@@ -10,6 +10,7 @@ import dev.rafthttp.internal.protocol.Batch;
 import dev.rafthttp.internal.protocol.CustomResponse;
 import dev.rafthttp.internal.protocol.Extensions;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.server.AdmittedStream.NewStream;
 import dev.rafthttp.internal.server.AdmittedStream.NextBatch;
 import jakarta.servlet.http.HttpServlet;

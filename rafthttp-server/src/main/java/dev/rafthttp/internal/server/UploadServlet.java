@@ -3,6 +3,7 @@ package dev.rafthttp.internal.server;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.internal.snapshot.UploadRequest;
@@ -19,9 +20,7 @@ import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.nio.ByteBuffer;
-import java.util.EnumSet;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,13 +29,6 @@ import org.slf4j.LoggerFactory;
 final class UploadServlet extends HttpServlet {
     private static final long serialVersionUID = 1;
     private static final Logger LOG = LoggerFactory.getLogger(UploadServlet.class);
-
-    /** WIRE: senders compare the bodies of these rejections with fixed strings, so the cause must not be appended. */
-    private static final Set<RejectionReason> WITHOUT_CAUSE = EnumSet.of(
-            RejectionReason.POST_FROM_REMOVED_MEMBER,
-            RejectionReason.INCOMPATIBLE_VERSION,
-            RejectionReason.CLUSTER_ID_MISMATCH,
-            RejectionReason.TO_FIELD_MISMATCH);
 
     private final transient PeerEnvironment environment;
     private final transient Admission admission;
@@ -80,7 +72,7 @@ final class UploadServlet extends HttpServlet {
                 default -> new Cancel(id);
             };
         } catch (IllegalArgumentException e) {
-            throw rejectionOf(new Rejected(RejectionReason.INVALID_UPLOAD, String.valueOf(e.getMessage())));
+            throw RejectedException.explained(RejectionReason.INVALID_UPLOAD, String.valueOf(e.getMessage()));
         }
         BodyBuffer.checkLength(request.getContentLengthLong(), 0);
         AsyncContext exchange = Exchanges.open(request);
@@ -94,9 +86,7 @@ final class UploadServlet extends HttpServlet {
     }
 
     private static RejectedException rejectionOf(Rejected rejected) {
-        return WITHOUT_CAUSE.contains(rejected.rejection())
-                ? new RejectedException(rejected.rejection(), rejected.reason())
-                : new RejectedException(rejected.rejection(), rejected.reason(), rejected.reason());
+        return RejectedException.explained(rejected.rejection(), rejected.reason());
     }
 
     private void respond(AsyncContext exchange, UploadResponse result) {

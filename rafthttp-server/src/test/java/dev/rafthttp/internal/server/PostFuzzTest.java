@@ -19,6 +19,7 @@ import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerRegistry;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;

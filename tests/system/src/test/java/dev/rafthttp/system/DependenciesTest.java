@@ -18,7 +18,6 @@ import dev.rafthttp.internal.protocol.Extensions;
 import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.protocol.StreamLimits;
 import dev.rafthttp.internal.server.TransportInternals;
-import dev.rafthttp.internal.snapshot.receive.SnapshotRejectedException;
 import dev.rafthttp.internal.snapshot.receive.StagedSnapshot;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import dev.rafthttp.internal.snapshot.send.GuardedSource;
@@ -67,8 +66,7 @@ class DependenciesTest {
                                 RaftReports.class,
                                 GuardedSource.class,
                                 StagingDirectory.class,
-                                StagedSnapshot.class,
-                                SnapshotRejectedException.class))))
+                                StagedSnapshot.class))))
                 .check(CLASSES);
     }
 

@@ -20,10 +20,8 @@ import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.node.SnapshotFile;
-import dev.rafthttp.internal.protocol.CustomResponse;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
-import dev.rafthttp.internal.snapshot.receive.SnapshotRejectedException;
 import dev.rafthttp.internal.snapshot.send.SnapshotSender;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -200,8 +198,7 @@ final class MessageForwarder implements RaftNode {
         SnapshotSource data = file.open();
         if (!validate(snapshot)) {
             RejectionReason reason = RejectionReason.SNAPSHOT_NO_MESSAGE;
-            return rejectSnapshot(
-                    reason, ErrorResponses.of(reason, MALFORMED, new IllegalArgumentException(MALFORMED)));
+            return CompletableFuture.failedStage(ErrorResponses.of(reason, MALFORMED, new IllegalArgumentException(MALFORMED)).forSnapshot(reason));
         }
         return sendSnapshot(snapshot, data).exceptionallyCompose(MessageForwarder::snapshotFailure);
     }
@@ -239,15 +236,8 @@ final class MessageForwarder implements RaftNode {
     private static CompletionStage<Void> snapshotFailure(Throwable failure) {
         Throwable cause = Failures.cause(failure);
         boolean isDefinite = cause.getCause() instanceof RejectionResponse response && response.isDefinite();
-        return rejectSnapshot(
-                isDefinite ? RejectionReason.ofSnapshot(cause) : RejectionReason.OUTCOME_UNKNOWN,
-                ErrorResponses.forPost(cause));
-    }
-
-    /** Rejects an upload with the reason, and etcd's single request with the response. */
-    private static CompletionStage<Void> rejectSnapshot(RejectionReason reason, CustomResponse response) {
-        return CompletableFuture.failedStage(
-                new SnapshotRejectedException(reason, String.valueOf(response.getMessage())).initCause(response));
+        RejectionReason reason = isDefinite ? RejectionReason.ofSnapshot(cause) : RejectionReason.OUTCOME_UNKNOWN;
+        return CompletableFuture.failedStage(ErrorResponses.forPost(cause).forSnapshot(reason));
     }
 
     @Override

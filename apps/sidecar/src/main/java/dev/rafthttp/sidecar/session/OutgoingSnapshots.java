@@ -12,8 +12,8 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.server.TransportInternals;
-import dev.rafthttp.internal.snapshot.receive.SnapshotRejectedException;
 import dev.rafthttp.internal.snapshot.receive.StagedSnapshot;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import dev.rafthttp.session.FromNode;
@@ -188,7 +188,7 @@ public final class OutgoingSnapshots {
 
         private void cannotStore(IOException cause) {
             complete("cannot store the snapshot in --snapshot-dir: "
-                    + (cause instanceof SnapshotRejectedException
+                    + (cause instanceof RejectedException
                             ? cause.getMessage() + "; free disk space or raise --max-snapshot-dir-bytes"
                             : Failures.brief(cause)));
         }

@@ -18,6 +18,7 @@ import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.node.LocalNode.Attachment;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.Messages;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
@@ -398,7 +399,7 @@ final class InboundUpload {
         long bytes = end < 0 ? -1 : file.readBefore(file.length(), Long.BYTES).getLong();
         int limit = environment.config().maxMessageBytes();
         if (bytes < 0 || bytes > Math.min(limit, end)) {
-            throw new SnapshotRejectedException(
+            throw RejectedException.explained(
                     RejectionReason.SNAPSHOT_NO_MESSAGE,
                     "invalid message length: " + Long.toUnsignedString(bytes) + " bytes (upload size " + file.length()
                             + " bytes, message size limit " + limit + " bytes)");
@@ -410,7 +411,7 @@ final class InboundUpload {
             // resumed from the original file.
             file.sync();
             if (sender.isClosed()) {
-                throw new SnapshotRejectedException(
+                throw RejectedException.explained(
                         RejectionReason.UNKNOWN_UPLOAD, "peer " + sender.id() + " has been removed or closed");
             }
             // Rename the file, so that no upload can resume from it after the snapshot has been passed to Raft.
@@ -419,26 +420,26 @@ final class InboundUpload {
             file.sync();
             file.close();
         } catch (IOException e) {
-            throw SnapshotRejectedException.notSaved(e);
+            throw RejectedException.notSaved(e);
         }
         return message;
     }
 
-    private Message parse(ByteString encoded, Quota.Charge charge) throws SnapshotRejectedException {
+    private Message parse(ByteString encoded, Quota.Charge charge) throws RejectedException {
         Message message;
         try {
             message = Messages.parse(encoded, environment.config().maxMessageBytes(), charge);
         } catch (IOException | FrameTooLargeException e) {
-            throw new SnapshotRejectedException(RejectionReason.SNAPSHOT_NO_MESSAGE, String.valueOf(e.getMessage()));
+            throw RejectedException.explained(RejectionReason.SNAPSHOT_NO_MESSAGE, String.valueOf(e.getMessage()));
         }
         Optional<DropReason> violation = sender.posts().checkSnapshot(group, message);
         if (violation.isPresent()) {
-            throw new SnapshotRejectedException(
+            throw RejectedException.explained(
                     RejectionReason.of(violation.get()), violation.get().label());
         }
         SnapshotMetadata metadata = message.getSnapshot().getMetadata();
         if (metadata.getTerm() != term || metadata.getIndex() != index) {
-            throw new SnapshotRejectedException(
+            throw RejectedException.explained(
                     RejectionReason.INVALID_UPLOAD, "snapshot term or index does not match the offer");
         }
         return message;
@@ -485,7 +486,7 @@ final class InboundUpload {
     }
 
     private void failOnDisk(Throwable cause) {
-        fail(cause instanceof IOException io ? SnapshotRejectedException.notSaved(io) : cause);
+        fail(cause instanceof IOException io ? RejectedException.notSaved(io) : cause);
     }
 
     private static Rejected rejectionFor(Throwable cause) {
@@ -493,9 +494,7 @@ final class InboundUpload {
         RejectionReason rejection = cause instanceof MemoryLimitException
                 ? RejectionReason.SNAPSHOT_OUT_OF_MEMORY
                 : RejectionReason.ofSnapshot(cause);
-        return new Rejected(
-                cause instanceof SnapshotRejectedException rejected ? rejected.rejection() : rejection,
-                String.valueOf(cause.getMessage()));
+        return new Rejected(rejection, String.valueOf(cause.getMessage()));
     }
 
     private void end(UploadResponse outcome, boolean deletes) {

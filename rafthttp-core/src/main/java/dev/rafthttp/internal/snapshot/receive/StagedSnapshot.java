@@ -10,6 +10,7 @@ import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.node.LocalNode.Attachment;
 import dev.rafthttp.internal.node.SnapshotFile;
 import dev.rafthttp.internal.peer.receive.PostReceiver;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.snapshot.receive.FileClaims.Claim;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.Closeable;
@@ -66,7 +67,7 @@ public final class StagedSnapshot {
      * Creates the file.
      *
      * @param expectedBytes the final size, unsigned, or 0 if it is unknown
-     * @throws SnapshotRejectedException if that size does not fit
+     * @throws RejectedException if that size does not fit
      */
     public void create(long expectedBytes) throws IOException {
         this.expectedBytes = expectedBytes;
@@ -200,7 +201,7 @@ public final class StagedSnapshot {
         try {
             return posts.requireNode(attachment, snapshot).processSnapshot(snapshot, complete);
         } catch (IOException e) {
-            return CompletableFuture.failedStage(SnapshotRejectedException.notSaved(e));
+            return CompletableFuture.failedStage(RejectedException.notSaved(e));
         } catch (Throwable e) {
             return CompletableFuture.failedStage(e);
         }

@@ -5,6 +5,7 @@ import dev.rafthttp.internal.concurrent.FatalErrors;
 import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.io.SafeFiles;
 import dev.rafthttp.internal.log.Failures;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.SnapshotLimits;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
@@ -231,7 +232,7 @@ public final class StagingDirectory {
      *
      * @param bytes unsigned
      * @return the number of bytes that may be written before the next call, at most {@link #STRIDE_BYTES}
-     * @throws SnapshotRejectedException if deleting all unused files would not free enough space. No files are deleted
+     * @throws RejectedException if deleting all unused files would not free enough space. No files are deleted
      *     in that case
      */
     long reserve(long bytes) throws IOException {
@@ -302,10 +303,10 @@ public final class StagingDirectory {
         return false;
     }
 
-    private long grant(long bytes, Room room) throws SnapshotRejectedException {
+    private long grant(long bytes, Room room) throws RejectedException {
         if (room.bytes < needed(bytes)) {
             shortage.set(new Shortage(System.nanoTime(), needed(bytes), room.bytes));
-            throw new SnapshotRejectedException(
+            throw RejectedException.explained(
                     RejectionReason.INSUFFICIENT_STORAGE,
                     "not enough disk space or quota: " + Long.toUnsignedString(bytes) + " more bytes needed, "
                             + room.bytes + " available");

@@ -10,6 +10,7 @@ import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.CompressionContexts;
 import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
@@ -221,7 +222,7 @@ final class UploadWriter {
         } catch (CorruptFrameException e) {
             return damaged(String.valueOf(e.getMessage()));
         } catch (FrameTooLargeException e) {
-            throw new SnapshotRejectedException(RejectionReason.INVALID_UPLOAD, String.valueOf(e.getMessage()));
+            throw RejectedException.explained(RejectionReason.INVALID_UPLOAD, String.valueOf(e.getMessage()));
         } catch (SpacePendingException e) {
             // WIRE: a part cannot be pending. After this rejection the sender offers again, and that request can.
             closePart();
@@ -266,7 +267,7 @@ final class UploadWriter {
     private void append(ByteBuffer content) throws IOException, SpacePendingException {
         int bytes = content.remaining();
         if (file().length() + bytes > announced) {
-            throw new SnapshotRejectedException(
+            throw RejectedException.explained(
                     RejectionReason.INVALID_UPLOAD,
                     "part at offset " + partOffset + " exceeds the declared upload size of " + announced + " bytes");
         }
@@ -319,7 +320,7 @@ final class UploadWriter {
             if (!request.digest().equals(file().digest())) {
                 String reason = "content does not match its digest; discarded " + length + " bytes";
                 meter.retried(RetryReason.DAMAGED, reason);
-                throw new SnapshotRejectedException(RejectionReason.DIGEST_MISMATCH, reason);
+                throw RejectedException.explained(RejectionReason.DIGEST_MISMATCH, reason);
             }
             closePart();
             isStopped = true;

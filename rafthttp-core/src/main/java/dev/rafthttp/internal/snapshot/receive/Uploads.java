@@ -10,6 +10,7 @@ import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.Log;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.snapshot.SnapshotLimits;
@@ -134,7 +135,7 @@ public final class Uploads {
         InboundUpload upload;
         try {
             upload = find(sender, request);
-        } catch (SnapshotRejectedException e) {
+        } catch (RejectedException e) {
             responder.accept(new Rejected(e.rejection(), String.valueOf(e.getMessage())));
             return;
         } catch (IOException | RuntimeException e) {
@@ -156,7 +157,7 @@ public final class Uploads {
 
     private InboundUpload find(Peer sender, UploadRequest request) throws IOException {
         if (closed) {
-            throw new SnapshotRejectedException(RejectionReason.NOT_RUNNING, "closed");
+            throw RejectedException.explained(RejectionReason.NOT_RUNNING, "closed");
         }
         // Suspend uploads from removed peers first, because the sender may be a newly added peer that has the same ID
         // as a removed one.
@@ -165,13 +166,13 @@ public final class Uploads {
         uploads.removeIf(InboundUpload::hasResult);
         if (request instanceof ToUpload named) {
             if (!knows(sender, named.id())) {
-                throw new SnapshotRejectedException(
+                throw RejectedException.explained(
                         RejectionReason.UNKNOWN_UPLOAD, unknown().reason());
             }
             return Objects.requireNonNull(byId.get(named.id()));
         }
         if (sender.isClosed()) {
-            throw new SnapshotRejectedException(
+            throw RejectedException.explained(
                     RejectionReason.SNAPSHOT_NOT_PROCESSED, "peer " + sender.id() + " has been removed");
         }
         return admit(sender, (Offer) request);
@@ -180,12 +181,12 @@ public final class Uploads {
     /** Returns the upload that an offer starts or resumes, after suspending those that it makes obsolete. */
     private InboundUpload admit(Peer sender, Offer offer) throws IOException {
         if (offer.group() != Envelope.NO_GROUP && !environment.config().groups()) {
-            throw new SnapshotRejectedException(
+            throw RejectedException.explained(
                     RejectionReason.INVALID_UPLOAD,
                     "cannot accept snapshot" + LogText.ofGroup(offer.group()) + ": groups are disabled");
         }
         if (offer.inline() && environment.node().attachment().declinesInlineSnapshots()) {
-            throw new SnapshotRejectedException(
+            throw RejectedException.explained(
                     RejectionReason.NOT_FOUND, "this member does not accept inline snapshot uploads");
         }
         Path path = directory.pathOf(sender.id(), offer);
@@ -206,12 +207,12 @@ public final class Uploads {
      * Keeps a deposed leader from taking back the space that its successor needs. Only an incomplete upload counts,
      * because a cluster that is restored from a backup starts with lower terms.
      */
-    private void rejectIfObsolete(Offer offer) throws SnapshotRejectedException {
+    private void rejectIfObsolete(Offer offer) throws RejectedException {
         for (InboundUpload other : uploads) {
             if (other.group() == offer.group()
                     && other.isIncomplete()
                     && other.isFromLaterTermThan(offer.senderTerm())) {
-                throw new SnapshotRejectedException(
+                throw RejectedException.explained(
                         RejectionReason.OBSOLETE_UPLOAD,
                         "offered in term " + Long.toUnsignedString(offer.senderTerm()) + ", but member "
                                 + other.sender().id() + " is uploading a snapshot in term "
@@ -232,7 +233,7 @@ public final class Uploads {
                 .orElse(null);
         if (refusal != null) {
             boolean isFull = refusal.getCause() instanceof RejectionResponse response && response.isOutOfSpace();
-            throw new SnapshotRejectedException(
+            throw RejectedException.explained(
                     isFull ? RejectionReason.INSUFFICIENT_STORAGE : RejectionReason.NO_NODE, Failures.brief(refusal));
         }
         List<InboundUpload> own = uploads.stream()
@@ -242,13 +243,13 @@ public final class Uploads {
         // needs several times as much memory as other per-group state.
         long maxUploads = environment.memory().maxTrackedGroups() / 4;
         if (remembered.getOrDefault(sender.id(), Set.of()).size() >= maxUploads) {
-            throw new SnapshotRejectedException(
+            throw RejectedException.explained(
                     RejectionReason.SNAPSHOTS_TOO_MANY,
                     "too many recent uploads from peer " + sender.id() + " (limit " + maxUploads
                             + ", based on the heap size)");
         }
         if (own.stream().filter(InboundUpload::isWaiting).count() >= SnapshotLimits.MAX_WAITS) {
-            throw new SnapshotRejectedException(
+            throw RejectedException.explained(
                     RejectionReason.SNAPSHOTS_TOO_MANY,
                     "too many snapshots from peer " + sender.id() + " are waiting for the node (limit "
                             + SnapshotLimits.MAX_WAITS + ")");
@@ -275,12 +276,12 @@ public final class Uploads {
      * Suspends the sender's least recently active upload if the sender has reached its upload limit. A sender never
      * runs this many uploads at once, so it must have abandoned some of them, for example by restarting.
      */
-    private static void freeSlot(Peer sender, List<InboundUpload> active) throws SnapshotRejectedException {
+    private static void freeSlot(Peer sender, List<InboundUpload> active) throws RejectedException {
         if (active.size() >= SnapshotLimits.MAX_PER_GROUP) {
             active.stream()
                     .filter(upload -> upload.idleNanos() >= 0)
                     .max(Comparator.comparingLong(InboundUpload::idleNanos))
-                    .orElseThrow(() -> new SnapshotRejectedException(
+                    .orElseThrow(() -> RejectedException.explained(
                             RejectionReason.SNAPSHOTS_TOO_MANY,
                             "too many pending snapshots from peer " + sender.id() + " (" + active.size()
                                     + " are being synced)"))

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.testkit.FileOperation;
@@ -78,7 +79,7 @@ class StagedSnapshotTest {
     @ParameterizedTest
     @ValueSource(longs = {0, 1})
     void shouldStopAtQuotaWhenSizeIsUnknownOrUnderstated(long announced) throws IOException {
-        assertThatThrownBy(() -> write(QUOTA + 1, announced)).isInstanceOf(SnapshotRejectedException.class);
+        assertThatThrownBy(() -> write(QUOTA + 1, announced)).isInstanceOf(RejectedException.class);
 
         assertThat(Files.size(staged.file())).isLessThanOrEqualTo(QUOTA);
     }
