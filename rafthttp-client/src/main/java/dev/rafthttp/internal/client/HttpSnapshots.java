@@ -11,6 +11,7 @@ import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
@@ -149,17 +150,17 @@ final class HttpSnapshots implements SnapshotClient {
             return;
         }
         RaftTransportException cause = ResponseErrors.ofPost(headers.cluster(), peerId, url, response, text.toString());
-        Optional<RejectionReason> rejection = RejectionReason.statedBy(
-                        status, text.toString().strip())
-                .filter(stated -> response.getHeaders().contains(Protocol.CLUSTER_ID)
-                        && stated != RejectionReason.NOT_FOUND
-                        && stated != RejectionReason.METHOD_NOT_ALLOWED);
+        Optional<RejectionResponse> classified = RejectionResponse.of(cause);
+        Optional<RejectionReason> rejection = classified
+                .flatMap(RejectionResponse::reason)
+                .filter(stated -> stated != RejectionReason.NOT_FOUND && stated != RejectionReason.METHOD_NOT_ALLOWED);
         if (status == HttpStatus.PAYLOAD_TOO_LARGE_413) {
             outcome.failed(status, new FrameTooLargeException(url + " rejected the request body as too large (413)"));
         } else if (rejection.isPresent()) {
             outcome.rejected(rejection.get(), cause);
         } else if (UNSUPPORTED.contains(status)) {
-            outcome.unsupported(RejectionReason.isFromMember(headers.cluster(), response.getHeaders()::get), cause);
+            outcome.unsupported(
+                    classified.filter(RejectionResponse::isFromMember).isPresent(), cause);
         } else {
             outcome.failed(status, cause);
         }

@@ -59,7 +59,7 @@ public interface PeerControl {
      * @param writing called when the connection is established. If the post fails after this call, the peer may have
      *     received the message
      * @return a stage that completes when the peer's Raft node has accepted the message. If the peer rejects the
-     *     message, the exception's cause is the {@link RejectionResponse}
+     *     message, {@link RejectionResponse#of} returns its response
      */
     CompletionStage<Void> post(Envelope envelope, Runnable writing);
 

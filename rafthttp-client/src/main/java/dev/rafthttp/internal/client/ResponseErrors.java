@@ -67,18 +67,27 @@ final class ResponseErrors {
             int status,
             HttpFields headers,
             String body) {
+        RejectionResponse response = new RejectionResponse(cluster, status, endToEnd(headers), body);
+        RaftTransportException error = describe(asked, dialect, cluster, peer, url, response);
+        error.initCause(response);
+        return error;
+    }
+
+    private static RaftTransportException describe(
+            RequestKind asked, Dialect dialect, ClusterId cluster, MemberId peer, URI url, RejectionResponse response) {
         String subject = "peer " + peer + " at " + url;
-        String text = body.strip();
-        if (asked == RequestKind.STREAM && isEtcdsRejectionOfPush(status, headers)) {
+        int status = response.status();
+        String text = response.body().strip();
+        if (asked == RequestKind.STREAM && isEtcdsRejectionOfPush(response)) {
             // Not permanent, because the response does not prove that it comes from a member.
             return new PeerUnreachableException(subject + " responded with 405, as etcd does; probably a "
                     + Protocol.dialectMismatch(Dialect.PUSH));
         }
-        if (isRejectionOfPlainHttp(url, status, headers, text)) {
+        if (isRejectionOfPlainHttp(url, response)) {
             return new PeerUnreachableException(subject + " responded with 400 \""
                     + LogText.shortened(text, MAX_QUOTED_CHARACTERS) + "\"" + USE_HTTPS);
         }
-        return switch (RejectionReason.meaning(asked, cluster, headers::get, status, text)) {
+        return switch (response.meaning(asked)) {
             case REMOVED ->
                 new RemovedMemberException(
                         peer, subject + " reports that this member was removed from the cluster (" + status + ")");
@@ -86,7 +95,8 @@ final class ResponseErrors {
                 new IncompatibleVersionException(subject + " rejected this member's version as incompatible");
             case OTHER_CLUSTER ->
                 new ClusterMismatchException(subject + " belongs to another cluster (ID "
-                        + LogText.shortened(headers.get(Protocol.CLUSTER_ID), MAX_QUOTED_CHARACTERS) + ")");
+                        + LogText.shortened(String.valueOf(response.header(Protocol.CLUSTER_ID)), MAX_QUOTED_CHARACTERS)
+                        + ")");
             case OTHER_MEMBER ->
                 new ClusterMismatchException(subject + " has a different member ID; check the peer URL");
             case OTHER_DIALECT ->
@@ -96,25 +106,23 @@ final class ResponseErrors {
             case UNREACHABLE ->
                 new PeerUnreachableException(subject + " responded with " + status + " \""
                         + LogText.shortened(text, MAX_QUOTED_CHARACTERS) + "\""
-                        + (RejectionReason.isFromMember(cluster, headers::get)
-                                ? ""
-                                : " (response is not from cluster " + cluster + ")"));
+                        + (response.isFromMember() ? "" : " (response is not from cluster " + cluster + ")"));
         };
     }
 
     /** WIRE: etcd allows only GET under its stream path, and states no cluster ID when it rejects another method. */
-    private static boolean isEtcdsRejectionOfPush(int status, HttpFields headers) {
-        return status == HttpStatus.METHOD_NOT_ALLOWED_405
-                && "GET".equals(headers.get(HttpHeader.ALLOW))
-                && !headers.contains(Protocol.CLUSTER_ID);
+    private static boolean isEtcdsRejectionOfPush(RejectionResponse response) {
+        return response.status() == HttpStatus.METHOD_NOT_ALLOWED_405
+                && "GET".equals(response.header("Allow"))
+                && !response.namesCluster();
     }
 
     /** The TLS ports of Go's server, nginx and Apache httpd explain this mistake in a plain response. */
-    private static boolean isRejectionOfPlainHttp(URI url, int status, HttpFields headers, String body) {
+    private static boolean isRejectionOfPlainHttp(URI url, RejectionResponse response) {
         return HttpScheme.HTTP.is(url.getScheme())
-                && status == HttpStatus.BAD_REQUEST_400
-                && !headers.contains(Protocol.CLUSTER_ID)
-                && body.contains("HTTPS");
+                && response.status() == HttpStatus.BAD_REQUEST_400
+                && !response.namesCluster()
+                && response.body().contains("HTTPS");
     }
 
     static RaftTransportException ofPost(ClusterId cluster, MemberId peer, URI url, Response response, String body) {
@@ -133,10 +141,7 @@ final class ResponseErrors {
                     + (HttpScheme.HTTP.is(url.getScheme()) ? USE_HTTPS : ""));
         }
         Dialect dialect = HttpMethod.GET.is(response.getRequest().getMethod()) ? Dialect.ETCD : Dialect.PUSH;
-        RaftTransportException error =
-                of(asked, dialect, cluster, peer, url, response.getStatus(), response.getHeaders(), body);
-        error.initCause(new RejectionResponse(response.getStatus(), headers(response), body));
-        return error;
+        return of(asked, dialect, cluster, peer, url, response.getStatus(), response.getHeaders(), body);
     }
 
     /** Returns an error if checksums are required but the stream was accepted without them. */
@@ -184,8 +189,8 @@ final class ResponseErrors {
                 .map(ServerVersion::parse);
     }
 
-    private static Map<String, List<String>> headers(Response response) {
-        return response.getHeaders().stream()
+    private static Map<String, List<String>> endToEnd(HttpFields headers) {
+        return headers.stream()
                 .filter(field -> field.getHeader() == null || !HOP_BY_HOP_HEADERS.contains(field.getHeader()))
                 .filter(field -> !field.is(Protocol.INCARNATION) && !field.is(Protocol.SERVER_FROM))
                 .collect(Collectors.groupingBy(

@@ -9,7 +9,6 @@ import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.Log;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
-import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
@@ -166,7 +165,7 @@ public final class OutageLog {
     private static boolean isRejection(RaftTransportException failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof RejectionResponse response) {
-                return !RejectionReason.meansUnavailable(response.status());
+                return !response.isUnavailable();
             }
             // Treat only certificate errors and TLS alerts as rejections. Other TLS errors can also occur when a peer
             // shuts down during the handshake.

@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.health;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.rafthttp.ClusterId;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -12,7 +11,6 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.log.Failures;
-import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
@@ -39,7 +37,6 @@ public final class PeerHealth implements InternalListener {
     /** How long a failed attempt counts as evidence of an outage. A peer that is down is dialed more often. */
     private static final long OUTAGE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private final ClusterId cluster;
     private final Direction dialed;
     private final Clock clock;
     private final LongSupplier received;
@@ -71,7 +68,7 @@ public final class PeerHealth implements InternalListener {
      */
     public PeerHealth(
             TransportConfig config, Direction dialed, Clock clock, LongSupplier received, Consumer<PeerEvent> events) {
-        this.cluster = config.clusterId();
+
         this.dialed = dialed;
         this.clock = clock;
         this.received = received;
@@ -113,8 +110,11 @@ public final class PeerHealth implements InternalListener {
             // A snapshot also fails for local reasons, so its sender decides whether the peer was unreachable.
             if (post.envelope().message().getType() != MessageType.MsgSnap) {
                 attemptFailed(post.cause());
-            } else if (post.cause().getCause() instanceof RejectionResponse response && response.isOutOfSpace()) {
-                shortage.recordRejected(post.envelope().group(), sizeOf(post.envelope(), post.dataBytes()), response);
+            } else {
+                RejectionResponse.of(post.cause())
+                        .filter(RejectionResponse::isOutOfSpace)
+                        .ifPresent(response -> shortage.recordRejected(
+                                post.envelope().group(), sizeOf(post.envelope(), post.dataBytes()), response));
             }
             updateActive(active -> active && !streams.isEmpty());
         } else if (event instanceof InternalEvent.Unresponsive) {
@@ -139,21 +139,9 @@ public final class PeerHealth implements InternalListener {
         }
     }
 
-    /** Returns false for a response that concerns only its request, such as a proxy's rejection of streams. */
-    private boolean meansDown(Throwable failure) {
-        if (!(failure.getCause() instanceof RejectionResponse response)) {
-            return true;
-        }
-        return RejectionReason.isFromMember(cluster, response::header)
-                ? RejectionReason.statedBy(response.status(), response.body().strip())
-                        .filter(stated -> stated == RejectionReason.NO_NODE || stated == RejectionReason.NOT_RUNNING)
-                        .isPresent()
-                : RejectionReason.meansUnavailable(response.status());
-    }
-
     /** Records a failed attempt to reach the peer, unless the response shows that the peer is running. */
     public void attemptFailed(Throwable cause) {
-        if (meansDown(cause)) {
+        if (RejectionResponse.of(cause).map(RejectionResponse::meansDown).orElse(true)) {
             failedAttempt = new FailedAttempt(clock.nanoTime(), received.getAsLong(), Failures.brief(cause));
         }
     }

@@ -44,7 +44,8 @@ public final class PendingEvents {
 
     /** Adds an error response to a post or upload. The message is dropped only if the peer itself rejected it. */
     public void postRejected(Envelope envelope, long dataBytes, RaftTransportException cause) {
-        boolean inDoubt = cause.getCause() instanceof RejectionResponse response && !response.isDefinite();
+        boolean inDoubt =
+                !RejectionResponse.of(cause).map(RejectionResponse::isDefinite).orElse(true);
         addLoss(
                 new InternalEvent.PostFailed(envelope, dataBytes, cause, true, inDoubt),
                 cause instanceof FrameTooLargeException ? DropReason.TOO_LARGE : DropReason.REJECTED);

@@ -137,29 +137,6 @@ public enum RejectionReason {
     }
 
     /**
-     * Interprets an error response. A web server or proxy at the peer's address could return any status, so the
-     * response is trusted only if it carries this cluster's ID, or if it reports a cluster ID mismatch and carries a
-     * cluster ID. Otherwise the result is {@link Meaning#UNREACHABLE}.
-     *
-     * @param clusterId this member's cluster ID
-     * @param header returns the value of a response header, or null
-     * @param text the response body, stripped of surrounding whitespace
-     */
-    public static Meaning meaning(
-            RequestKind kind, ClusterId clusterId, Function<String, @Nullable String> header, int status, String text) {
-        Meaning claimed = claimed(kind, status, text);
-        if (claimed == Meaning.OTHER_CLUSTER) {
-            return header.apply(Protocol.CLUSTER_ID) == null ? Meaning.UNREACHABLE : claimed;
-        }
-        // WIRE: a member includes its version in every stream response, but never in a post response.
-        boolean isTrusted = isFromMember(clusterId, header)
-                && (claimed != Meaning.REMOVED
-                        || kind == RequestKind.POST
-                        || header.apply(Protocol.SERVER_VERSION) != null);
-        return isTrusted ? claimed : Meaning.UNREACHABLE;
-    }
-
-    /**
      * Returns whether a request or response carries this cluster's ID, as all stream, post and snapshot traffic does.
      *
      * @param header returns the value of a header, or null
@@ -168,12 +145,8 @@ public enum RejectionReason {
         return clusterId.toString().equals(header.apply(Protocol.CLUSTER_ID));
     }
 
-    /** Returns whether a status from a member or proxy means that the member is temporarily unavailable. */
-    public static boolean meansUnavailable(int status) {
-        return status >= 502 && status <= 504;
-    }
-
-    private static Meaning claimed(RequestKind kind, int status, String text) {
+    /** Returns what a status and a stripped body would mean if they came from a member. */
+    static Meaning claimed(RequestKind kind, int status, String text) {
         for (RejectionReason rejection : values()) {
             if (rejection.status == status && rejection.matches(kind, text)) {
                 return rejection.meaning;
@@ -214,7 +187,7 @@ public enum RejectionReason {
         if (cause instanceof NodeDetachedException) {
             return NODE_DETACHED;
         }
-        if (cause.getCause() instanceof RejectionResponse response && response.isOutOfSpace()) {
+        if (RejectionResponse.of(cause).filter(RejectionResponse::isOutOfSpace).isPresent()) {
             return INSUFFICIENT_STORAGE;
         }
         RejectionReason own = cause instanceof RejectedExecutionException ? SNAPSHOT_CLOSING : SNAPSHOT_NOT_PROCESSED;

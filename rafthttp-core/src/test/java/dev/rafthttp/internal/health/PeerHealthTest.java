@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.RecordingListener;
 import dev.rafthttp.fixture.RecordingStats;
@@ -155,7 +156,8 @@ class PeerHealthTest {
     }
 
     private void rejectSnapshot(long group, long dataBytes, int status, String text) {
-        var response = new RejectionResponse(status, Map.of(Protocol.CLUSTER_ID, List.of("cafe")), text + "\n");
+        var response = new RejectionResponse(
+                PeerFixture.CLUSTER, status, Map.of(Protocol.CLUSTER_ID, List.of("cafe")), text + "\n");
         PendingEvents pending = new PendingEvents(events);
         pending.postRejected(snapshot(group), dataBytes, new PeerUnreachableException("rejected", response));
         pending.emit();

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.simulation;
 
+import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
@@ -111,6 +112,6 @@ final class ReplayingProxy {
 
     private static Runnable error(Exchange exchange, int status, Map<String, List<String>> headers, String body) {
         return () -> exchange.inDoubt.accept(
-                new PeerUnreachableException(body, new RejectionResponse(status, headers, body)));
+                new PeerUnreachableException(body, new RejectionResponse(new ClusterId(1), status, headers, body)));
     }
 }

@@ -14,6 +14,7 @@ import dev.rafthttp.internal.concurrent.SystemScheduler;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.relay.proxy.RelayMember;
@@ -25,16 +26,20 @@ import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.eclipse.jetty.client.BufferingResponseListener;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.Result;
+import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.component.LifeCycle;
@@ -184,13 +189,17 @@ public final class MemberListClient implements AutoCloseable {
         ClusterId cluster = topology.cluster();
         return requestStream(witness, cluster, member, !topology.isLocal(witness.id()))
                 .handle((response, failure) -> failure == null
-                        && RejectionReason.meaning(
-                                        RejectionReason.RequestKind.STREAM,
-                                        cluster,
-                                        response.headers()::get,
-                                        response.status(),
-                                        "")
+                        && classify(cluster, response).meaning(RejectionReason.RequestKind.STREAM)
                                 == RejectionReason.Meaning.REMOVED);
+    }
+
+    private static RejectionResponse classify(ClusterId cluster, BufferedResponse response) {
+        Map<String, List<String>> headers = response.headers().stream()
+                .collect(Collectors.groupingBy(
+                        HttpField::getName,
+                        LinkedHashMap::new,
+                        Collectors.mapping(HttpField::getValue, Collectors.toList())));
+        return new RejectionResponse(cluster, response.status(), headers, "");
     }
 
     /** Requests a stream on behalf of a member. The request has no valid recipient, so it is always rejected. */

@@ -352,7 +352,7 @@ final class Couplings {
                         onSinkClosed(outbound(peer, stream.type()), stream.cause());
                     }
                 } else if (event instanceof PeerEvent.DialFailed dial) {
-                    if (!dial.canceled() && !(dial.cause().getCause() instanceof RejectionResponse)) {
+                    if (!dial.canceled() && RejectionResponse.of(dial.cause()).isEmpty()) {
                         onNoResponse(peer);
                     }
                     dialFailed(dial.type(), dial.cause());

@@ -31,17 +31,18 @@ final class ErrorResponses {
     /** Returns the next hop's response, or else the one that etcd uses for the failure. */
     static CustomResponse forStream(Throwable cause) {
         LOG.debug("rejected a stream request: {}", cause.getMessage());
-        return cause.getCause() instanceof RejectionResponse response
-                ? repeat(RequestKind.STREAM, response, cause)
-                : of(RejectionReason.of(RequestKind.STREAM, cause).orElse(RejectionReason.PEER_UNREACHABLE), cause);
+        return RejectionResponse.of(cause)
+                .map(response -> repeat(RequestKind.STREAM, response, cause))
+                .orElseGet(() -> of(
+                        RejectionReason.of(RequestKind.STREAM, cause).orElse(RejectionReason.PEER_UNREACHABLE), cause));
     }
 
     /** Returns the next hop's response. If there is none, the connection closes as if the member were down. */
     static CustomResponse forPost(Throwable cause) {
         LOG.debug("failed to forward a post: {}", cause.getMessage());
-        return cause.getCause() instanceof RejectionResponse response
-                ? repeat(RequestKind.POST, response, cause)
-                : CustomResponse.abort(cause);
+        return RejectionResponse.of(cause)
+                .map(response -> repeat(RequestKind.POST, response, cause))
+                .orElseGet(() -> CustomResponse.abort(cause));
     }
 
     static CustomResponse of(RejectionReason reason, Throwable cause) {
@@ -69,7 +70,7 @@ final class ErrorResponses {
         Map<String, List<String>> headers = new LinkedHashMap<>();
         // The transport adds this header to every stream response.
         headers.put(Protocol.ACCEL_BUFFERING, List.of());
-        if (kind == RequestKind.POST && response.header(Protocol.CLUSTER_ID) == null) {
+        if (kind == RequestKind.POST && !response.namesCluster()) {
             // Omit the cluster ID, so that the sender does not mistake a proxy's response for the member's.
             headers.put(Protocol.CLUSTER_ID, List.of());
         }

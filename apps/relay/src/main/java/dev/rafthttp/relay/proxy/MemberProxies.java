@@ -142,6 +142,7 @@ public final class MemberProxies implements AutoCloseable {
         return new PeerUnreachableException(
                 "cannot forward to member " + member.id() + ": a different member is listening on " + member.nextHop(),
                 new RejectionResponse(
+                        topology.cluster(),
                         reason.status(),
                         Map.of(Protocol.CLUSTER_ID, List.of(topology.cluster().toString())),
                         reason.text() + "\n"));

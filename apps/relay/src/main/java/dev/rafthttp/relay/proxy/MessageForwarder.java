@@ -158,12 +158,17 @@ final class MessageForwarder implements RaftNode {
                         failure -> CompletableFuture.failedStage(ErrorResponses.forPost(Failures.cause(failure))));
     }
 
+    /** Returns whether the next hop has certainly not accepted a post or snapshot. */
+    private static boolean isRejected(Throwable cause) {
+        return RejectionResponse.of(cause).filter(RejectionResponse::isDefinite).isPresent();
+    }
+
     private void countPost(Envelope post, boolean isWritten, @Nullable Throwable failure) {
         DirectionCounts counts = traffic.of(post.peer(), proxied);
         MessageType type = post.message().getType();
         if (failure == null) {
             counts.out(type, 1);
-        } else if (Failures.cause(failure).getCause() instanceof RejectionResponse response && response.isDefinite()) {
+        } else if (isRejected(Failures.cause(failure))) {
             counts.dropped(type, DropReason.REJECTED.label());
         } else if (isWritten) {
             counts.out(type, 1);
@@ -198,7 +203,9 @@ final class MessageForwarder implements RaftNode {
         SnapshotSource data = file.open();
         if (!validate(snapshot)) {
             RejectionReason reason = RejectionReason.SNAPSHOT_NO_MESSAGE;
-            return CompletableFuture.failedStage(ErrorResponses.of(reason, MALFORMED, new IllegalArgumentException(MALFORMED)).forSnapshot(reason));
+            return CompletableFuture.failedStage(
+                    ErrorResponses.of(reason, MALFORMED, new IllegalArgumentException(MALFORMED))
+                            .forSnapshot(reason));
         }
         return sendSnapshot(snapshot, data).exceptionallyCompose(MessageForwarder::snapshotFailure);
     }
@@ -235,8 +242,8 @@ final class MessageForwarder implements RaftNode {
      */
     private static CompletionStage<Void> snapshotFailure(Throwable failure) {
         Throwable cause = Failures.cause(failure);
-        boolean isDefinite = cause.getCause() instanceof RejectionResponse response && response.isDefinite();
-        RejectionReason reason = isDefinite ? RejectionReason.ofSnapshot(cause) : RejectionReason.OUTCOME_UNKNOWN;
+        RejectionReason reason =
+                isRejected(cause) ? RejectionReason.ofSnapshot(cause) : RejectionReason.OUTCOME_UNKNOWN;
         return CompletableFuture.failedStage(ErrorResponses.forPost(cause).forSnapshot(reason));
     }
 

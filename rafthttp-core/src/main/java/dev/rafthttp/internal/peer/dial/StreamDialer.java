@@ -18,7 +18,6 @@ import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.peer.dial.Connector.Certificates;
 import dev.rafthttp.internal.peer.dial.Dial.State;
 import dev.rafthttp.internal.peer.dial.RedialPolicy.Reason;
-import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.spi.PeerEvent;
@@ -397,8 +396,9 @@ final class StreamDialer {
             dialCurrent(dial.spec.batched(), cause);
             return;
         }
+        RejectionResponse response = RejectionResponse.of(cause).orElse(null);
         if (last != State.ABORTED && dial.predatesReturn && !cause.isPermanent()) {
-            boolean triesOtherUrl = peer.urls().hasAlternative() && !(cause.getCause() instanceof RejectionResponse);
+            boolean triesOtherUrl = peer.urls().hasAlternative() && response == null;
             if (triesOtherUrl) {
                 peer.urls().missed(dial.spec.url());
                 peer.urls().dialFailed(dial.spec.url());
@@ -406,29 +406,19 @@ final class StreamDialer {
             redial(triesOtherUrl ? Reason.PEER_RETURNED_ELSEWHERE : Reason.PEER_RETURNED, duration);
             return;
         }
-        boolean isFromMember = cause instanceof IncompatibleVersionException;
-        if (cause.getCause() instanceof RejectionResponse response) {
-            isFromMember |= response.header(Protocol.CLUSTER_ID) != null && !isUnknownPath(response);
-            if (!isFromMember && !RejectionReason.meansUnavailable(response.status())) {
-                policy.batchesUnsupported();
-            }
+        boolean isFromMember =
+                cause instanceof IncompatibleVersionException || (response != null && response.isUnderstood());
+        if (response != null && !isFromMember && !response.isUnavailable()) {
+            policy.batchesUnsupported();
         }
         // The stream's failure is more informative than that of the fallback, unless a member has stated a reason.
         RaftTransportException reported = isFromMember ? cause : Objects.requireNonNullElse(dial.streamFailure, cause);
         onFailed(dial.spec.url(), last, reported, duration);
     }
 
-    private static boolean isUnknownPath(RejectionResponse response) {
-        return response.status() == RejectionReason.METHOD_NOT_ALLOWED.status()
-                || (response.status() == RejectionReason.NOT_FOUND.status()
-                        && !response.body().startsWith(RejectionReason.SENDER_NOT_FOUND.text()));
-    }
-
     private void onFailed(URI url, State last, RaftTransportException cause, long durationNanos) {
-        RejectionResponse response = cause.getCause() instanceof RejectionResponse rejection ? rejection : null;
-        isMisdirected = cause instanceof ClusterMismatchException
-                || (response != null
-                        && !RejectionReason.isFromMember(environment.config().clusterId(), response::header));
+        RejectionResponse response = RejectionResponse.of(cause).orElse(null);
+        isMisdirected = cause instanceof ClusterMismatchException || (response != null && !response.isFromMember());
         if (response == null || response.status() == RejectionReason.TO_FIELD_MISMATCH.status()) {
             peer.urls().missed(url);
         }

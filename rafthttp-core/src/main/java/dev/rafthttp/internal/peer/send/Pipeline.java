@@ -17,7 +17,6 @@ import dev.rafthttp.internal.link.PeerEvents;
 import dev.rafthttp.internal.link.PendingEvents;
 import dev.rafthttp.internal.link.UrlPicker;
 import dev.rafthttp.internal.log.LogText;
-import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
@@ -224,8 +223,9 @@ public final class Pipeline {
             end(() -> {
                 urls.unreachable(url);
                 pending.postRejected(envelope, 0, cause);
-                if (cause.getCause() instanceof RejectionResponse response
-                        && RejectionReason.meansUnavailable(response.status())) {
+                if (RejectionResponse.of(cause)
+                        .filter(RejectionResponse::isUnavailable)
+                        .isPresent()) {
                     dropQueued();
                 }
             });

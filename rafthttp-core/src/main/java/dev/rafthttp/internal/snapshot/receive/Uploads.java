@@ -232,7 +232,9 @@ public final class Uploads {
                 .flatMap(node -> node.snapshotRefusal(sender.id()))
                 .orElse(null);
         if (refusal != null) {
-            boolean isFull = refusal.getCause() instanceof RejectionResponse response && response.isOutOfSpace();
+            boolean isFull = RejectionResponse.of(refusal)
+                    .filter(RejectionResponse::isOutOfSpace)
+                    .isPresent();
             throw RejectedException.explained(
                     isFull ? RejectionReason.INSUFFICIENT_STORAGE : RejectionReason.NO_NODE, Failures.brief(refusal));
         }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.link.DialedStream;
@@ -476,7 +477,7 @@ class StreamDialerTest {
 
     private void reject(int status, Map<String, List<String>> headers) {
         PeerUnreachableException cause = new PeerUnreachableException("responded with " + status);
-        cause.initCause(new RejectionResponse(status, headers, ""));
+        cause.initCause(new RejectionResponse(PeerFixture.CLUSTER, status, headers, ""));
         last().listener.rejected(cause);
         harness.settle();
     }

@@ -102,7 +102,9 @@ class PipelineTest {
         }
 
         if (responds) {
-            poster.outcome(0).rejected(new PeerUnreachableException("503", new RejectionResponse(503, Map.of(), "")));
+            poster.outcome(0)
+                    .rejected(new PeerUnreachableException(
+                            "503", new RejectionResponse(PeerFixture.CLUSTER, 503, Map.of(), "")));
         } else {
             poster.outcome(0).failed(new IOException("connection reset"));
         }

@@ -423,7 +423,10 @@ class SnapshotUploadTest {
             int status, boolean isFromPeer, boolean isDown) {
         String cluster = receiver.environment.config().clusterId().toString();
         RejectionResponse response = new RejectionResponse(
-                status, isFromPeer ? Map.of(Protocol.CLUSTER_ID, List.of(cluster)) : Map.of(), "peer unreachable");
+                receiver.environment.config().clusterId(),
+                status,
+                isFromPeer ? Map.of(Protocol.CLUSTER_ID, List.of(cluster)) : Map.of(),
+                "peer unreachable");
         peer.events()
                 .emit(new PeerEvent.DialFailed(
                         StreamType.MESSAGE, new PeerUnreachableException("rejected", response), false));
