@@ -13,7 +13,6 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.link.RestartDetector.Sign;
 import dev.rafthttp.internal.log.Failures;
-import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.peer.dial.Connector.Certificates;
 import dev.rafthttp.internal.peer.dial.Dial.State;
@@ -22,13 +21,10 @@ import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.spi.PeerEvent;
 import java.net.URI;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps one stream to or from a peer open, and redials when the {@link RedialPolicy} says so. The stream carries this
@@ -39,7 +35,6 @@ import org.slf4j.LoggerFactory;
  * peer closes it.
  */
 final class StreamDialer {
-    private static final Logger LOG = LoggerFactory.getLogger(StreamDialer.class);
 
     /** The dial timeout multiplier of a successor, which needs an additional round trip and delays no messages. */
     private static final int RENEWAL_TIMEOUT_MULTIPLIER = 2;
@@ -67,7 +62,7 @@ final class StreamDialer {
     private final RedialPolicy redials;
     private final Backoff renewalBackoff;
     private final RenewalPolicy policy;
-    private final RateLimitedLogger renewalLog;
+    private final DialLog log;
 
     private Mode mode;
     private @Nullable Dial current;
@@ -92,7 +87,6 @@ final class StreamDialer {
     /** The certificates presumed to be in use on the stream dialed by the peer. */
     private @Nullable Certificates served;
 
-    private boolean hasLoggedBatches;
     private volatile boolean isMisdirected;
 
     StreamDialer(PeerEnvironment environment, Connector connector, DialTarget peer, StreamType type) {
@@ -106,7 +100,7 @@ final class StreamDialer {
         this.redials = new RedialPolicy(environment, peer.dialect());
         this.renewalBackoff = new Backoff(MIN_RENEWAL_RETRY_NANOS, MAX_RENEWAL_RETRY_NANOS, environment.random());
         this.policy = new RenewalPolicy(environment, connector, peer);
-        this.renewalLog = new RateLimitedLogger(StreamDialer.class, environment.scheduler()::nanoTime);
+        this.log = new DialLog(peer, type, environment.scheduler());
     }
 
     /** Starts dialing, unless dials are triggered on demand by the application. */
@@ -189,12 +183,7 @@ final class StreamDialer {
             return;
         }
         long delay = Math.max(0, due - environment.scheduler().nanoTime());
-        LOG.debug(
-                "dialing the {} stream to peer {} in {} ms: {}",
-                type.label(),
-                peer.id(),
-                TimeUnit.NANOSECONDS.toMillis(delay),
-                reason);
+        log.scheduled(delay, reason);
         redialNanos = due;
         redialTimer.cancel();
         if (delay == 0) {
@@ -207,7 +196,7 @@ final class StreamDialer {
     /** Logs an exception that a dial has thrown, and returns it as the dial's failure. */
     RaftTransportException reportUnexpected(Throwable e) {
         FatalErrors.report(e);
-        LOG.error("unexpected error while dialing the {} stream to peer {}", type.label(), peer.id(), e);
+        log.unexpected(e);
         return new PeerUnreachableException("cannot dial peer " + peer.id() + ": " + Failures.brief(e), e);
     }
 
@@ -277,11 +266,7 @@ final class StreamDialer {
         // etcd never renews its streams. If dials are on demand, a renewal by the reader would also close the stream
         // that supplies this one.
         if (peer.duplicates().isDialedByEtcd(type) || mode != Mode.REDIAL) {
-            LOG.info(
-                    "closing the {} stream to peer {} so that the peer redials; new connections use {}",
-                    type.label(),
-                    peer.id(),
-                    dialed);
+            log.closingServed(dialed);
             peer.writer(type).finish();
         }
     }
@@ -294,25 +279,10 @@ final class StreamDialer {
         renewalBackoff.reset();
         peer.urls().reached(dial.spec.url());
         policy.opened(dial, replaced);
-        logChanges(dial.spec, replaced != null);
+        log.opened(dial.spec, dialed, replaced != null);
         dialed = dial.spec.certificates();
         if (replaced != null) {
             replaced.finish();
-        }
-    }
-
-    private void logChanges(ConnectionSpec spec, boolean isRenewal) {
-        if (dialed != null && !dialed.equals(spec.certificates())) {
-            String certificates = Objects.toString(spec.certificates(), "no certificates");
-            LOG.info("reopened the {} stream with peer {} using {}", type.label(), peer.id(), certificates);
-        }
-        if (hasLoggedBatches && !spec.isBatched()) {
-            hasLoggedBatches = false;
-            LOG.info("switching back to streams for peer {} at {}", peer.id(), spec.url());
-        }
-        List<URI> urls = peer.urls().urls();
-        if (!isRenewal && type == StreamType.MESSAGE && !urls.contains(spec.url())) {
-            LOG.warn("peer {} is unreachable at {}; using its advertised URL {}", peer.id(), urls, spec.url());
         }
     }
 
@@ -345,25 +315,15 @@ final class StreamDialer {
             dialSuccessor(old, dial.spec.batched());
             return;
         }
-        if (dial.isBlockedByProxy() && !hasLoggedBatches && type == StreamType.MESSAGE) {
-            // Both lanes use the same network path, so only one logs it.
-            hasLoggedBatches = true;
-            LOG.warn(
-                    "sending batches instead of streaming to peer {} at {} because a proxy {}",
-                    peer.id(),
-                    dial.spec.url(),
-                    dial.wasAcknowledged()
-                            ? "delays streams; for HAProxy, set 'option http-no-delay'"
-                            : "buffers streams; for nginx, set 'proxy_http_version 1.1', 'proxy_request_buffering off'"
-                                    + " and 'client_max_body_size 0'"
-                                    + " (Apache httpd cannot be configured for streaming)");
+        if (dial.isBlockedByProxy()) {
+            log.blockedByProxy(dial);
         }
         old.state = State.OPEN;
         policy.renewalFailed(old, dial.spec);
         if (policy.replacement(old) == null) {
-            LOG.debug("keeping the {} stream with peer {}: {}", type.label(), peer.id(), cause.getMessage());
+            log.kept(cause);
         } else {
-            renewalLog.warn("cannot renew the {} stream with peer {}: {}", type.label(), peer.id(), cause.getMessage());
+            log.cannotRenew(cause);
             review(renewalBackoff.nextNanos());
         }
     }
