@@ -11,16 +11,13 @@ import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
-import dev.rafthttp.internal.health.OutageLog;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.tls.CertificateCheck;
 import dev.rafthttp.spi.PeerEvent;
-import dev.rafthttp.spi.PeerEvent.StreamEnd;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -29,8 +26,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
@@ -47,21 +42,14 @@ import org.slf4j.event.Level;
  * <p>Thread-safe.
  */
 final class Couplings {
-    private static final Logger LOG = LoggerFactory.getLogger(Couplings.class);
-
-    /** How long a removal notice is retained. This is long enough for the other relay to redial several times. */
-    private static final Duration REMOVAL_NOTICE_TTL = Duration.ofSeconds(5);
-
-    /** Another relay routinely rejects dials until its local member requests the stream. */
-    private static final Duration OUTAGE_TOLERANCE = Duration.ofSeconds(1);
 
     private final Topology topology;
     private final Function<MemberId, Optional<TransportInternals>> transports;
     private final Scheduler scheduler;
     private final RelayEvents events;
     private final TargetListener targets;
-    /** One log per member, however many proxies dial it. */
-    private final Map<MemberId, OutageLog> outages = new ConcurrentHashMap<>();
+    private final MemberOutages outages;
+    private final Removals removals;
 
     private final Map<Link, Coupling> couplings = new ConcurrentHashMap<>();
     private final Map<Link, UplinkDialer> dialers = new ConcurrentHashMap<>();
@@ -71,18 +59,6 @@ final class Couplings {
 
     /** The etcd version that each member announced. The member's proxy announces the same version. */
     private final Map<MemberId, ServerVersion> versions = new ConcurrentHashMap<>();
-
-    /**
-     * Members that are currently rejected by another member as removed from the cluster. Used only for status
-     * reporting.
-     */
-    private final Map<MemberId, Removal> removals = new ConcurrentHashMap<>();
-
-    /**
-     * Pending rejections by link. Each is sent to the other relay the next time that relay offers a source for the
-     * link.
-     */
-    private final Map<Link, RaftTransportException> removalNotices = new ConcurrentHashMap<>();
 
     /** Notified when a dial either confirms a member's target or suggests that the target is wrong. Must not block. */
     interface TargetListener {
@@ -105,6 +81,8 @@ final class Couplings {
         this.scheduler = scheduler;
         this.events = events;
         this.targets = targets;
+        this.outages = new MemberOutages(topology, scheduler);
+        this.removals = new Removals(scheduler, events);
     }
 
     /** Returns the hooks for a member's proxy. */
@@ -114,7 +92,7 @@ final class Couplings {
 
     /** Creates the links from a member to a peer. Call once per pair, and again after {@link #forget}. */
     void addPeer(MemberId proxied, MemberId peer) {
-        outages.computeIfAbsent(peer, id -> new OutageLog(id, scheduler, Level.WARN, OUTAGE_TOLERANCE));
+        outages.add(peer);
         for (StreamType type : StreamType.values()) {
             Link link = new Link(proxied, peer, type);
             getOrCreate(link);
@@ -130,8 +108,8 @@ final class Couplings {
     void forget(MemberId member) {
         versions.remove(member);
         running.remove(member);
-        outages.remove(member);
-        forgetRemoval(member);
+        outages.forget(member);
+        removals.forget(member);
         couplings.forEach((link, coupling) -> {
             if (link.from().equals(member) || link.to().equals(member)) {
                 Optional.ofNullable(dialers.remove(link)).ifPresent(UplinkDialer::stop);
@@ -155,12 +133,8 @@ final class Couplings {
         return Optional.ofNullable(versions.get(member));
     }
 
-    Map<MemberId, Removal> removals() {
-        return Map.copyOf(removals);
-    }
-
-    void forgetRemoval(MemberId member) {
-        removals.remove(member);
+    Removals removals() {
+        return removals;
     }
 
     /** Returns whether any link from the member is carrying messages. */
@@ -237,17 +211,11 @@ final class Couplings {
      * behind an uplink, the response is sent the next time the reader's relay dials this relay.
      */
     private void forwardRemoval(Link link, RemovedMemberException cause) {
-        Removal removal = Removal.reported(link.to(), cause);
-        if (removals.putIfAbsent(link.to(), removal) == null) {
-            LOG.warn("a peer reported that member {} was removed from the cluster: {}", link.to(), cause.getMessage());
-            events.memberRemoved(removal);
-        }
+        removals.onRejected(link.to(), cause);
         if (topology.isDirect(link.to())) {
             withCoupling(link, coupling -> coupling.rejectReader(cause));
         } else {
-            Link opposite = new Link(link.to(), link.from(), link.type());
-            removalNotices.put(opposite, cause);
-            scheduler.schedule(() -> removalNotices.remove(opposite, cause), REMOVAL_NOTICE_TTL.toNanos());
+            removals.addNotice(new Link(link.to(), link.from(), link.type()), cause);
         }
     }
 
@@ -291,26 +259,18 @@ final class Couplings {
 
         @Override
         public boolean intercept(MemberId peer, StreamType type, Direction direction, StreamRequest request) {
-            if (isDialed(peer, direction)) {
+            if (topology.isDialed(peer, direction)) {
                 request.reject(ErrorResponses.forStream(new PeerUnreachableException(
                         "cannot accept stream from member " + peer + ": the request uses the wrong dialect")));
             } else if (direction == Direction.OUTBOUND) {
                 getOrCreate(outbound(peer, type)).onSinkRequested(request);
             } else {
                 Link link = inbound(peer, type);
-                RaftTransportException rejection = Optional.ofNullable(removalNotices.remove(link))
+                RaftTransportException rejection = removals.takeNotice(link)
                         .orElseGet(() -> new PeerUnreachableException("no reader is waiting for " + link));
                 getOrCreate(link).onSourceOffered(request, rejection);
             }
             return true;
-        }
-
-        /**
-         * Returns whether this relay dials the stream. The relay dials inbound streams from members and outbound
-         * streams to other relays.
-         */
-        private boolean isDialed(MemberId peer, Direction direction) {
-            return topology.isDirect(peer) == (direction == Direction.INBOUND);
         }
 
         @Override
@@ -339,10 +299,7 @@ final class Couplings {
 
             @Override
             public void onEvent(PeerEvent event) {
-                OutageLog outage = outages.get(peer);
-                if (outage != null) {
-                    log(outage, event);
-                }
+                outages.onEvent(peer, event);
                 if (event instanceof PeerEvent.StreamOpened stream) {
                     streamOpened(stream.type(), stream.direction());
                 } else if (event instanceof PeerEvent.StreamClosed stream) {
@@ -369,32 +326,14 @@ final class Couplings {
                 }
             }
 
-            private void log(OutageLog outage, PeerEvent event) {
-                if (event instanceof PeerEvent.StreamOpened stream && isDialed(peer, stream.direction())) {
-                    outage.expectShutdown(false);
-                    outage.reached();
-                } else if (event instanceof PeerEvent.StreamClosed stream
-                        && stream.end() == StreamEnd.GRACEFUL
-                        && stream.direction() == Direction.INBOUND
-                        && topology.isDirect(peer)) {
-                    outage.expectShutdown(true);
-                } else if (event instanceof PeerEvent.DialFailed dial
-                        && !dial.canceled()
-                        // Removals are logged by forwardRemoval().
-                        && !(dial.cause() instanceof RemovedMemberException)) {
-                    outage.dialFailed(dial.cause());
-                }
-            }
-
             private void streamOpened(StreamType type, Direction direction) {
-                if (isDialed(peer, direction)) {
+                if (topology.isDialed(peer, direction)) {
                     targets.confirmed(peer);
                     if (topology.isDirect(peer)) {
                         running.add(peer);
                     }
                 }
-                removals.computeIfPresent(
-                        proxied, (member, removal) -> removal.reportedBy().equals(Optional.of(peer)) ? null : removal);
+                removals.onAccepted(proxied, peer);
                 if (direction == Direction.INBOUND) {
                     withDialer(inbound(peer, type), UplinkDialer::resetBackoff);
                     withCoupling(inbound(peer, type), Coupling::onSourceOpened);

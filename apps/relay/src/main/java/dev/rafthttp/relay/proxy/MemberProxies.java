@@ -265,7 +265,7 @@ public final class MemberProxies implements AutoCloseable {
             proxy.update(member);
         }
         removed.remove(member.id());
-        couplings.forgetRemoval(member.id());
+        couplings.removals().forget(member.id());
         for (MemberProxy other : proxies.values()) {
             other.putPeer(member);
         }
@@ -320,7 +320,7 @@ public final class MemberProxies implements AutoCloseable {
     /** Discards the record of a member's removal, so that its requests are treated as those of an unknown member. */
     public synchronized void forgetRemoval(MemberId member) {
         removed.remove(member);
-        couplings.forgetRemoval(member);
+        couplings.removals().forget(member);
     }
 
     /** Returns whether any link is carrying messages. */
@@ -337,7 +337,7 @@ public final class MemberProxies implements AutoCloseable {
      * Returns the removed members, ordered by ID. Includes unconfirmed removals that were reported by another member.
      */
     public List<Removal> removed() {
-        Map<MemberId, Removal> all = new TreeMap<>(couplings.removals());
+        Map<MemberId, Removal> all = new TreeMap<>(couplings.removals().all());
         all.putAll(removed);
         return new ArrayList<>(all.values());
     }

@@ -2,6 +2,7 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Direction;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.relay.forwarding.PeerPaths;
@@ -123,6 +124,11 @@ public record Topology(
     /** Returns whether the member is reached directly instead of through an uplink. */
     public boolean isDirect(MemberId id) {
         return local.isEmpty() || isLocal(id);
+    }
+
+    /** Returns whether this relay dials a peer's stream: an inbound one from a member, or an outbound one to a relay. */
+    boolean isDialed(MemberId peer, Direction direction) {
+        return isDirect(peer) == (direction == Direction.INBOUND);
     }
 
     /** Returns the dialect of a member's next hop. */
