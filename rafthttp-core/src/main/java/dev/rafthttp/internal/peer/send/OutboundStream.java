@@ -18,7 +18,6 @@ import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.link.PeerEvents;
 import dev.rafthttp.internal.link.PendingEvents;
 import dev.rafthttp.internal.link.StreamSink;
-import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.protocol.Acknowledgement;
 import dev.rafthttp.internal.protocol.Extensions;
 import dev.rafthttp.internal.protocol.Incarnation;
@@ -28,17 +27,12 @@ import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.stats.MessageCounter;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.raftpb.Snapshot;
-import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerEvent.StreamEnd;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.Queue;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -93,24 +87,14 @@ public final class OutboundStream {
     private final FrameEncoder encoder;
     private final boolean acknowledged;
     private final boolean hasFullAcks;
-    private final long heartbeatNanos;
-    private final long idleHeartbeatNanos;
+    private final LinkHeartbeats heartbeats;
     private final long idleAllowanceNanos;
-
-    /**
-     * If a link heartbeat becomes due within this time after a write, the heartbeat is deferred so that it can share a
-     * packet with the next write. Zero unless the stream is in quiet mode.
-     */
-    private final long piggybackNanos;
-
     private final long timeoutNanos;
+
     /** The encoder for group messages, or null if the stream does not support groups. */
     private final @Nullable GroupEncoder groups;
 
-    /** The unacknowledged MsgSnap messages of groups, oldest first. */
-    private final Queue<UnackedSnapshot> snapshots = new ArrayDeque<>();
-
-    private final long maxSnapshots;
+    private final UnackedSnapshots snapshots;
 
     /** The peer's message size limit. */
     private final int peerMaxBytes;
@@ -126,9 +110,6 @@ public final class OutboundStream {
 
     /** Start time of the last confirmed post; null unless the stream is batched. */
     private volatile @Nullable Long postedNanos;
-
-    /** @param number the message's one-based position in the stream */
-    private record UnackedSnapshot(Envelope envelope, long number) {}
 
     private enum State {
         NEW,
@@ -158,15 +139,6 @@ public final class OutboundStream {
 
     /** Cumulative count of messages that the peer has rejected. */
     private long rejected;
-
-    private long writeStartNanos;
-    private boolean heartbeatDue;
-    private long lastHeartbeatNanos;
-    /**
-     * Starts as true so that the first link heartbeat is not delayed. The reader considers the stream open only after
-     * it has received some data.
-     */
-    private boolean hasSentSinceHeartbeat = true;
 
     /**
      * The time of the last acknowledgement, or the start time of the last write if the peer does not send
@@ -203,21 +175,20 @@ public final class OutboundStream {
                         ? config.timers().streamTimeout()
                         : config.timers().readTimeout())
                 .toNanos();
-        this.heartbeatNanos = acknowledged
+        long heartbeatNanos = acknowledged
                 ? config.timers().linkHeartbeatInterval().toNanos()
                 : timeoutNanos / HEARTBEATS_PER_READ_TIMEOUT;
-        this.idleHeartbeatNanos = extensions.idleNanos(type, Duration.ofNanos(heartbeatNanos));
+        this.heartbeats = new LinkHeartbeats(type, heartbeatNanos, extensions);
         // Under backpressure the peer does not read link heartbeats, and sends acknowledgements only when its timer
         // fires.
         Duration ackIdle = config.timers().ackIdleInterval();
         this.idleAllowanceNanos =
-                Math.max(idleHeartbeatNanos - heartbeatNanos, extensions.idleNanos(type, ackIdle) - ackIdle.toNanos());
-        this.piggybackNanos = extensions.isQuiet() ? heartbeatNanos / 2 : 0;
+                Math.max(heartbeats.idleAllowanceNanos(), extensions.idleNanos(type, ackIdle) - ackIdle.toNanos());
         this.counters = new StreamCounters(events.stats(), type.lane(), acknowledged);
         this.sent = new MessageCounter(type.lane(), events::sent);
         this.groups = extensions.hasGroups() ? new GroupEncoder(encoder, limits.groupSlots()) : null;
         this.peerMaxBytes = limits.maxMessageBytes();
-        this.maxSnapshots = config.memory().maxTrackedGroups();
+        this.snapshots = new UnackedSnapshots(config.memory().maxTrackedGroups(), pending);
     }
 
     /** Marks the stream as attached and starts its timeouts. */
@@ -226,8 +197,7 @@ public final class OutboundStream {
         state = State.OPEN;
         listener = lane;
         lastProgressNanos = clock.nanoTime();
-        lastHeartbeatNanos = lastProgressNanos;
-        writeStartNanos = lastProgressNanos - piggybackNanos;
+        heartbeats.start(lastProgressNanos);
     }
 
     /** See {@link StreamWriter#standBy}. */
@@ -235,7 +205,7 @@ public final class OutboundStream {
         mailbox.assertCurrent();
         opened();
         listener = new Standby(roundTrips);
-        heartbeatDue = true;
+        heartbeats.makeDue();
         listener.changed();
     }
 
@@ -331,9 +301,8 @@ public final class OutboundStream {
 
     /** Encodes a link heartbeat if one is due. */
     private void addHeartbeatIfDue() {
-        if (heartbeatDue) {
-            heartbeatDue = false;
-            hasSentSinceHeartbeat = bufferedMessages > 0;
+        if (heartbeats.isDue()) {
+            heartbeats.recordHeartbeat(bufferedMessages > 0);
             encoder.encodeLinkHeartbeat(frames);
             counters.linkHeartbeatSent(clock.nanoTime());
         }
@@ -370,9 +339,7 @@ public final class OutboundStream {
             drop(envelope, DropReason.GROUPS_UNSUPPORTED);
         } else if (message.size() > peerMaxBytes) {
             pending.add(events.tooLarge(type.lane(), envelope, peerMaxBytes, true));
-        } else if (envelope.message().getType() == MessageType.MsgSnap && snapshots.size() >= maxSnapshots) {
-            // Too many snapshots are unacknowledged. This can happen if the peer keeps the stream alive but does not
-            // acknowledge its messages.
+        } else if (envelope.message().getType() == MessageType.MsgSnap && snapshots.isFull()) {
             drop(envelope, DropReason.QUEUE_FULL);
         } else {
             encode(envelope);
@@ -394,11 +361,10 @@ public final class OutboundStream {
     private void encode(Envelope envelope) {
         Message message = envelope.message();
         if (bufferedMessages++ == 0) {
-            writeStartNanos = clock.nanoTime();
-            hasSentSinceHeartbeat = true;
+            heartbeats.recordMessages(clock.nanoTime());
         }
         if (message.getType() == MessageType.MsgSnap) {
-            snapshots.add(new UnackedSnapshot(withoutData(envelope), counters.sent() + bufferedMessages));
+            snapshots.add(envelope, counters.sent() + bufferedMessages);
         }
         long before = frames.size();
         try {
@@ -410,26 +376,6 @@ public final class OutboundStream {
         } finally {
             sent.add(message.getType(), frames.size() - before);
         }
-    }
-
-    /**
-     * Strips a MsgSnap down to its metadata. This is necessary because the message is retained until it is
-     * acknowledged, without being charged to the memory budget.
-     */
-    private static Envelope withoutData(Envelope snapshot) {
-        Message message = snapshot.message();
-        SnapshotMetadata metadata = message.getSnapshot().getMetadata();
-        Message summary = Message.newBuilder()
-                .setType(message.getType())
-                .setFrom(message.getFrom())
-                .setTo(message.getTo())
-                .setTerm(message.getTerm())
-                .setSnapshot(Snapshot.newBuilder()
-                        .setMetadata(SnapshotMetadata.newBuilder()
-                                .setTerm(metadata.getTerm())
-                                .setIndex(metadata.getIndex())))
-                .build();
-        return new Envelope(snapshot.peer(), snapshot.group(), summary);
     }
 
     /** Starts writing the current piece, unless that write was started on standby and is still in flight. */
@@ -551,29 +497,16 @@ public final class OutboundStream {
         pending.emit();
     }
 
-    /**
-     * Reports the outcome of the snapshots that an acknowledgement covers. The acknowledgement does not say which
-     * messages were rejected, so if there are new rejections, all of these snapshots are reported as failed.
-     */
     private void reportAcknowledged(Acknowledgement ack) {
         boolean hasRejections = ack.rejected() > rejected;
         rejected = ack.rejected();
         if (hasRejections) {
             pending.add(new InternalEvent.DroppedByPeer(Envelope.NO_GROUP));
         }
-        while (!snapshots.isEmpty() && snapshots.element().number <= ack.delivered() + ack.rejected()) {
-            pending.add(new InternalEvent.SnapshotReported(
-                    snapshots.remove().envelope,
-                    hasRejections
-                            ? Optional.of("the peer rejected one or more messages on the stream")
-                            : Optional.empty()));
-        }
+        snapshots.reportUpTo(ack.delivered() + ack.rejected(), hasRejections);
     }
 
-    /**
-     * Closes the stream if it has timed out, and otherwise schedules a link heartbeat if one is due. Busy streams also
-     * send link heartbeats, in order to measure the round-trip time.
-     */
+    /** Closes the stream if it has timed out, and otherwise schedules a link heartbeat if one is due. */
     void tick(long now, boolean mayTimeOut, boolean isPeerSending) {
         mailbox.assertCurrent();
         // WIRE: etcd's dialect has no acknowledgements. The only sign of a dead reader is a write that does not
@@ -585,15 +518,8 @@ public final class OutboundStream {
         if (mayTimeOut && !isSlowLink && silence >= events.health().detector().closeNanos(timeoutNanos)) {
             String reason = acknowledged ? "no acknowledgement" : "write stalled";
             listener.ended(new PeerUnreachableException(reason + " for " + silence / 1_000_000 + " ms"));
-        } else if (heartbeatDue) {
+        } else if (heartbeats.tick(now)) {
             listener.changed();
-        } else if (now - lastHeartbeatNanos >= (hasSentSinceHeartbeat ? heartbeatNanos : idleHeartbeatNanos)) {
-            lastHeartbeatNanos = now;
-            heartbeatDue = true;
-            // On a busy stream, send the heartbeat together with the next message, but delay it by at most one tick.
-            if (!hasSentSinceHeartbeat || piggybackNanos == 0 || now - writeStartNanos >= piggybackNanos) {
-                listener.changed();
-            }
         }
     }
 
@@ -658,8 +584,7 @@ public final class OutboundStream {
         if (!isFinished) {
             closeSink(cause);
         }
-        snapshots.forEach(unacked ->
-                pending.add(new InternalEvent.SnapshotReported(unacked.envelope, Optional.of(Failures.brief(cause)))));
+        snapshots.reportLost(cause);
         if (counters.inDoubt() > 0) {
             pending.add(new PeerEvent.InDoubt(type.lane(), counters.inDoubt()));
         }
