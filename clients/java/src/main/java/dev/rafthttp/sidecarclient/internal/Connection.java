@@ -90,7 +90,11 @@ public final class Connection implements AutoCloseable {
         out = CodedOutputStream.newInstance(new Output(), bufferBytes);
     }
 
-    /** @param goodbyes returns or throws the failure for a goodbye that arrives instead of an expected frame */
+    /**
+     * Returns a connection for a session.
+     *
+     * @param goodbyes returns or throws the failure for a goodbye that arrives instead of an expected frame
+     */
     public static Connection forSession(Endpoint endpoint, Function<Goodbye, IOException> goodbyes) {
         return new Connection(endpoint, goodbyes, true);
     }
