@@ -116,6 +116,7 @@ class SnapshotsIT extends SidecarPair {
         JettyRaftTransport library = JettyRaftTransport.builder(Sidecars.B, Sidecars.CLUSTER)
                 .listen(peerB.getHost(), peerB.getPort())
                 .peerDialect(dialect)
+                .groups(dialect == Dialect.PUSH)
                 .peer(Sidecars.A, peerA.toString())
                 .snapshotReceiver(new FileSnapshotStore(directory.resolve("snapshots-b")))
                 .build(new RaftCallback() {
@@ -202,6 +203,19 @@ class SnapshotsIT extends SidecarPair {
         assertThat(filesOf("b"))
                 .singleElement()
                 .satisfies(file -> assertThat(file).hasBinaryContent(DATA.toByteArray()));
+        awaitNoFiles("a");
+    }
+
+    /** The message travels on a stream, so its result comes from an acknowledgement. */
+    @Test
+    void shouldCompleteEachSnapshotOfGroupWhenPeerIsNotSidecar() throws Exception {
+        startWithLibrary(Dialect.PUSH);
+
+        for (int bytes : new int[] {100, LIMIT_BYTES / 2}) {
+            Message snapshot = Sidecars.snapshot(bytes);
+            assertThat(result(new Envelope(Sidecars.B, 7, snapshot))).isEmpty();
+            assertThat(atLibrary.take()).isEqualTo(snapshot);
+        }
         awaitNoFiles("a");
     }
 

@@ -91,6 +91,14 @@ public final class PeerEvents {
         snapshots.put(snapshot, result);
     }
 
+    /** Moves a MsgSnap's result, if it has one, to the envelope with which its outcome will be reported. */
+    public void retrack(Envelope snapshot, Envelope replacement) {
+        SnapshotResult result = snapshots.remove(snapshot);
+        if (result != null) {
+            snapshots.put(replacement, result);
+        }
+    }
+
     /** Returns the result that is {@linkplain #track attached} to a MsgSnap, until its outcome is reported. */
     public Optional<SnapshotResult> resultOf(Envelope snapshot) {
         return Optional.ofNullable(snapshots.get(snapshot));

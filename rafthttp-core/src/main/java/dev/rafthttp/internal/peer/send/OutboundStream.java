@@ -188,7 +188,7 @@ public final class OutboundStream {
         this.sent = new MessageCounter(type.lane(), events::sent);
         this.groups = extensions.hasGroups() ? new GroupEncoder(encoder, limits.groupSlots()) : null;
         this.peerMaxBytes = limits.maxMessageBytes();
-        this.snapshots = new UnackedSnapshots(config.memory().maxTrackedGroups(), pending);
+        this.snapshots = new UnackedSnapshots(config.memory().maxTrackedGroups(), events, pending);
     }
 
     /** Marks the stream as attached and starts its timeouts. */

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.peer.send;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.events.InternalEvent;
+import dev.rafthttp.internal.link.PeerEvents;
 import dev.rafthttp.internal.link.PendingEvents;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.raftpb.Message;
@@ -17,12 +18,14 @@ import java.util.Queue;
 final class UnackedSnapshots {
     private final Queue<Unacked> oldestFirst = new ArrayDeque<>();
     private final long limit;
+    private final PeerEvents events;
     private final PendingEvents pending;
 
     private record Unacked(Envelope envelope, long number) {}
 
-    UnackedSnapshots(long limit, PendingEvents pending) {
+    UnackedSnapshots(long limit, PeerEvents events, PendingEvents pending) {
         this.limit = limit;
+        this.events = events;
         this.pending = pending;
     }
 
@@ -33,7 +36,9 @@ final class UnackedSnapshots {
 
     /** @param number the message's one-based position in the stream */
     void add(Envelope snapshot, long number) {
-        oldestFirst.add(new Unacked(withoutData(snapshot), number));
+        Envelope summary = withoutData(snapshot);
+        events.retrack(snapshot, summary);
+        oldestFirst.add(new Unacked(summary, number));
     }
 
     /**
