@@ -10,10 +10,10 @@ import static java.util.stream.Collectors.toSet;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.concurrent.Stages;
 import dev.rafthttp.internal.net.PeerUrls;
+import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.protocol.RemovalCheck;
 import dev.rafthttp.session.Member;
 import dev.rafthttp.session.Membership;
@@ -59,9 +59,9 @@ final class MemberTable {
 
     private record Change(long version, CompletableFuture<Void> result) {}
 
-    MemberTable(MemberId local, RaftCallback callback, Executor reports) {
+    MemberTable(MemberId local, RaftNode node, Executor reports) {
         this.local = local;
-        this.removed = new RemovalCheck(callback::isIdRemoved);
+        this.removed = new RemovalCheck(node::isIdRemoved);
         this.reports = reports;
     }
 

@@ -12,6 +12,7 @@ import dev.rafthttp.internal.config.Capacities;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.memory.MessageSize;
+import dev.rafthttp.internal.node.CallbackNode;
 import dev.rafthttp.internal.node.Dispatcher;
 import dev.rafthttp.internal.node.Handoff;
 import dev.rafthttp.raftpb.MessageType;
@@ -43,7 +44,7 @@ final class SessionInbox implements Dispatcher.Handler {
     private final ClientSession.Context context;
     private final BooleanSupplier isLive;
     private final Handoff handoff;
-    private final RaftCallback node;
+    private final CallbackNode node;
 
     /** Entries are added with this object's lock held. */
     private final Map<MemberId, Dispatcher> dispatchers = new ConcurrentHashMap<>();
@@ -60,7 +61,7 @@ final class SessionInbox implements Dispatcher.Handler {
         this.context = context;
         this.isLive = isLive;
         handoff = context.callbacks().handoff();
-        node = context.callbacks().callback();
+        node = context.callbacks();
     }
 
     /** Delivers or queues a message, and returns a stage that completes when the session may be read again. */
@@ -145,13 +146,12 @@ final class SessionInbox implements Dispatcher.Handler {
 
     /** @param isInline whether the message was sent with its data, and not with {@code sendSnapshot} */
     CompletionStage<Void> deliverSnapshot(Envelope snapshot, boolean isInline) throws Exception {
-        RaftCallback ifLive = envelope -> {
+        return handoff.call(snapshot, () -> {
             if (!isLive.getAsBoolean()) {
                 throw new IOException("the session with the sidecar ended");
             }
-            return requireStage(isInline ? node.process(envelope) : node.processSnapshot(envelope));
-        };
-        return handoff.wrap(ifLive).process(snapshot);
+            return requireStage(isInline ? node.process(snapshot) : node.processStored(snapshot));
+        });
     }
 
     private static CompletionStage<Void> requireStage(CompletionStage<Void> result) {

@@ -132,7 +132,7 @@ public final class SidecarClient implements RaftTransport {
         RaftReports toRaft =
                 RaftReports.on(callbacks.reportExecutor().orElse(Runnable::run), callbacks, new SystemScheduler(timer));
         Reports reports = new Reports(builder.member, toRaft, builder.listener, reportThread);
-        peers = new MemberTable(builder.member, callbacks.callback(), reports);
+        peers = new MemberTable(builder.member, callbacks, reports);
         identity = Hello.newBuilder()
                 .setMember(builder.member.value())
                 .setCluster(builder.cluster.value())

@@ -1,15 +1,8 @@
 package dev.rafthttp.internal.node;
 
-import dev.rafthttp.DropReason;
-import dev.rafthttp.Envelope;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.concurrent.IoThread;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
@@ -27,8 +20,15 @@ final class BlockingWatch {
     private final Set<Calls> threads = ConcurrentHashMap.newKeySet();
     private final ThreadLocal<Calls> current = ThreadLocal.withInitial(this::addCurrentThread);
 
+    /** A call in progress, which the thread that began it must end. */
+    interface Call {
+        Call UNWATCHED = () -> {};
+
+        void end();
+    }
+
     /** The calls of one thread. */
-    private static final class Calls {
+    private static final class Calls implements Call {
         final Thread thread = Thread.currentThread();
 
         /** Incremented when a call begins and when it ends, so it is odd during a call. */
@@ -52,7 +52,8 @@ final class BlockingWatch {
             return this;
         }
 
-        void end() {
+        @Override
+        public void end() {
             if (--depth == 0) {
                 phase.setRelease(phase.getPlain() + 1);
             }
@@ -69,96 +70,21 @@ final class BlockingWatch {
         return calls;
     }
 
-    /** Returns a decorator for a callback whose methods all run on the transport's threads. */
-    RaftCallback ofAllMethods(RaftCallback callback) {
-        return new AllMethods(callback);
-    }
-
-    /** Returns a decorator for a callback whose other methods run on the application's executor. */
-    RaftCallback ofIsIdRemoved(RaftCallback callback) {
-        return new IsIdRemoved(callback);
+    /** Begins to watch a call of the application's callback on the current thread. Does not allocate. */
+    Call begin() {
+        return current.get().begin(false);
     }
 
     /** Returns a decorator that watches {@code execute} on selector threads. A pool thread may wait there. */
     Executor ofExecute(Executor executor) {
         return task -> {
-            if (IoThread.isCurrent()) {
-                watch(true, () -> executor.execute(task));
-            } else {
+            Call call = IoThread.isCurrent() ? current.get().begin(true) : Call.UNWATCHED;
+            try {
                 executor.execute(task);
+            } finally {
+                call.end();
             }
         };
-    }
-
-    private void watch(boolean isExecute, Runnable call) {
-        Calls calls = current.get().begin(isExecute);
-        try {
-            call.run();
-        } finally {
-            calls.end();
-        }
-    }
-
-    private class IsIdRemoved extends ForwardingCallback {
-        IsIdRemoved(RaftCallback next) {
-            super(next);
-        }
-
-        @Override
-        public boolean isIdRemoved(MemberId id) {
-            Calls calls = current.get().begin(false);
-            try {
-                return next.isIdRemoved(id);
-            } finally {
-                calls.end();
-            }
-        }
-    }
-
-    private final class AllMethods extends IsIdRemoved {
-        AllMethods(RaftCallback next) {
-            super(next);
-        }
-
-        @Override
-        public CompletionStage<Void> process(Envelope envelope) throws Exception {
-            Calls calls = current.get().begin(false);
-            try {
-                return next.process(envelope);
-            } finally {
-                calls.end();
-            }
-        }
-
-        @Override
-        public CompletionStage<Void> processSnapshot(Envelope snapshot) throws Exception {
-            Calls calls = current.get().begin(false);
-            try {
-                return next.processSnapshot(snapshot);
-            } finally {
-                calls.end();
-            }
-        }
-
-        @Override
-        public void reportUnreachable(MemberId id) {
-            watch(false, () -> next.reportUnreachable(id));
-        }
-
-        @Override
-        public void reportDropped(MemberId peer, long group, DropReason reason) {
-            watch(false, () -> next.reportDropped(peer, group, reason));
-        }
-
-        @Override
-        public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
-            watch(false, () -> next.reportSnapshot(snapshot, status));
-        }
-
-        @Override
-        public void reportRemoved(RemovedMemberException cause) {
-            watch(false, () -> next.reportRemoved(cause));
-        }
     }
 
     /** Warns once for each call that has become overdue. Called by the timer. */

@@ -41,10 +41,8 @@ public final class CallbackNode implements RaftNode {
     private final StageWatch stages;
     private final Optional<ExecutorHandoff> onExecutor;
     private final Handoff handoff;
-    private final RaftCallback watched;
-
-    /** For posts and snapshots. The messages of streams have already passed the handoff in a {@link Dispatcher}. */
-    private final RaftCallback handedOff;
+    private final RaftCallback callback;
+    private final ChargeLedger ledger;
 
     // Owned by the timer.
     private long checkedProgress;
@@ -62,66 +60,102 @@ public final class CallbackNode implements RaftNode {
             UnaryOperator<Runnable> supervisor,
             ChargeLedger ledger,
             LongSupplier clock) {
+        this.callback = callback;
+        this.ledger = ledger;
         log = new RateLimitedLogger(CallbackNode.class, clock);
         blocking = new BlockingWatch(clock);
-        stages = new StageWatch(LedgerCallback.wrap(callback, ledger), clock);
+        stages = new StageWatch(clock);
         onExecutor = executor.map(present -> {
             Executor watched = blocking.ofExecute(task -> present.execute(supervisor.apply(task)));
             BooleanSupplier isShutDown = () -> present instanceof ExecutorService service && service.isShutdown();
             return new ExecutorHandoff(new TurnScheduler(watched, isShutDown, pool, clock), clock);
         });
         handoff = Handoff.of(onExecutor, pool, clock);
-        watched = executor.isPresent() ? blocking.ofIsIdRemoved(stages) : blocking.ofAllMethods(stages);
-        handedOff = handoff.wrap(watched);
-    }
-
-    /** Returns the application's callback. Only {@code isIdRemoved} may be called without the {@link #handoff}. */
-    public RaftCallback callback() {
-        return watched;
     }
 
     public Handoff handoff() {
         return handoff;
     }
 
+    /** Begins a call, which may block only if it runs on the application's executor. */
+    private BlockingWatch.Call begin() {
+        return onExecutor.isPresent() ? BlockingWatch.Call.UNWATCHED : blocking.begin();
+    }
+
+    /** The message must have passed the {@link #handoff}. */
     @Override
     public CompletionStage<Void> process(Envelope envelope) throws Exception {
-        return watched.process(envelope);
+        BlockingWatch.Call call = begin();
+        try {
+            return stages.watch(
+                    envelope,
+                    ChargeLedger.IS_ENABLED
+                            ? ledger.during(() -> callback.process(envelope))
+                            : callback.process(envelope));
+        } finally {
+            call.end();
+        }
     }
 
     @Override
     public CompletionStage<Void> processPost(Envelope envelope) throws Exception {
-        return handedOff.process(envelope);
+        return handoff.call(envelope, () -> process(envelope));
     }
 
     @Override
     public boolean isIdRemoved(MemberId id) {
-        return watched.isIdRemoved(id);
+        BlockingWatch.Call call = blocking.begin();
+        try {
+            return callback.isIdRemoved(id);
+        } finally {
+            call.end();
+        }
     }
 
     @Override
     public CompletionStage<Void> processSnapshot(Envelope snapshot, SnapshotFile file) throws IOException {
-        return file.store(handedOff::processSnapshot);
+        return file.store(stored -> handoff.call(stored, () -> processStored(stored)));
+    }
+
+    /** Processes a MsgSnap whose data has been stored. The message must have passed the {@link #handoff}. */
+    public CompletionStage<Void> processStored(Envelope snapshot) throws Exception {
+        BlockingWatch.Call call = begin();
+        try {
+            return ChargeLedger.IS_ENABLED
+                    ? ledger.during(() -> callback.processSnapshot(snapshot))
+                    : callback.processSnapshot(snapshot);
+        } finally {
+            call.end();
+        }
     }
 
     @Override
     public void reportUnreachable(MemberId peer, DropReason cause) {
-        watched.reportUnreachable(peer);
+        report(() -> callback.reportUnreachable(peer));
     }
 
     @Override
     public void reportDropped(MemberId peer, long group, DropReason cause) {
-        watched.reportDropped(peer, group, cause);
+        report(() -> callback.reportDropped(peer, group, cause));
     }
 
     @Override
     public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
-        watched.reportSnapshot(snapshot, status);
+        report(() -> callback.reportSnapshot(snapshot, status));
     }
 
     @Override
     public void reportRemoved(RemovedMemberException cause) {
-        watched.reportRemoved(cause);
+        report(() -> callback.reportRemoved(cause));
+    }
+
+    private void report(Runnable method) {
+        BlockingWatch.Call call = begin();
+        try {
+            method.run();
+        } finally {
+            call.end();
+        }
     }
 
     @Override

@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.node;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.concurrent.Stages;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.memory.MemoryBudget;
@@ -47,22 +46,7 @@ public final class ExecutorHandoff implements Handoff {
     }
 
     @Override
-    public RaftCallback wrap(RaftCallback node) {
-        return new ForwardingCallback(node) {
-            @Override
-            public CompletionStage<Void> process(Envelope envelope) {
-                return call(envelope, () -> node.process(envelope));
-            }
-
-            @Override
-            public CompletionStage<Void> processSnapshot(Envelope snapshot) {
-                return call(snapshot, () -> node.processSnapshot(snapshot));
-            }
-        };
-    }
-
-    /** Runs a method on the executor, with the priority of the given message, and returns its result. */
-    private CompletionStage<Void> call(Envelope envelope, Callable<CompletionStage<Void>> method) {
+    public CompletionStage<Void> call(Envelope envelope, Callable<CompletionStage<Void>> method) {
         Call call = new Call(envelope.message(), method);
         calls.add(call);
         if (turns.isClosed()) {

@@ -1,8 +1,10 @@
 package dev.rafthttp.internal.node;
 
-import dev.rafthttp.RaftCallback;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
@@ -25,8 +27,8 @@ public sealed interface Handoff permits Handoff.Direct, ExecutorHandoff {
     /** Creates the queues for the messages of one peer's streams. Their owner must close them. */
     Dispatcher newDispatcher(MemoryBudget budget, Limits limits, Dispatcher.Handler handler);
 
-    /** Returns the callback through which a post or snapshot reaches the node. Its source waits for the result. */
-    RaftCallback wrap(RaftCallback node);
+    /** Calls the node for a post or snapshot, with the priority of its message. Its source waits for the result. */
+    CompletionStage<Void> call(Envelope envelope, Callable<CompletionStage<Void>> method) throws Exception;
 
     /**
      * Calls the node on the thread that has read the message.
@@ -40,8 +42,8 @@ public sealed interface Handoff permits Handoff.Direct, ExecutorHandoff {
         }
 
         @Override
-        public RaftCallback wrap(RaftCallback node) {
-            return node;
+        public CompletionStage<Void> call(Envelope envelope, Callable<CompletionStage<Void>> method) throws Exception {
+            return method.call();
         }
     }
 }

@@ -2,7 +2,6 @@ package dev.rafthttp.internal.node;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.concurrent.Stages;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
@@ -18,7 +17,7 @@ import java.util.function.LongSupplier;
  * Detects a stage from {@code process} that never completes. It stops replication, while the peer still looks active.
  * Thread-safe.
  */
-final class StageWatch extends ForwardingCallback {
+final class StageWatch {
     private final RateLimitedLogger log;
 
     /** The incomplete stages. Each stream and post has at most one. */
@@ -38,14 +37,12 @@ final class StageWatch extends ForwardingCallback {
         }
     }
 
-    StageWatch(RaftCallback next, LongSupplier clock) {
-        super(next);
+    StageWatch(LongSupplier clock) {
         log = new RateLimitedLogger(StageWatch.class, clock);
     }
 
-    @Override
-    public CompletionStage<Void> process(Envelope envelope) throws Exception {
-        CompletionStage<Void> accepted = next.process(envelope);
+    /** Watches the stage that the callback has returned for a message, if any, and returns it. */
+    CompletionStage<Void> watch(Envelope envelope, CompletionStage<Void> accepted) {
         if (accepted != null && !Stages.isDone(accepted) && Dispatcher.pausesStream(envelope)) {
             Pause pause = new Pause(envelope);
             pauses.add(pause);

@@ -73,7 +73,7 @@ class CallbackNodeTest {
     private Executor executor = raftThread;
     private long nanos;
     private Optional<Instant> stalledSince = Optional.empty();
-    private CallbackNode chain;
+    private CallbackNode node;
     private PeerEnvironment environment;
     private Peer peer;
 
@@ -95,7 +95,7 @@ class CallbackNodeTest {
                 calls.add("unreachable " + id);
             }
         };
-        chain = new CallbackNode(
+        node = new CallbackNode(
                 recording,
                 callbackExecutor,
                 pool,
@@ -103,7 +103,7 @@ class CallbackNodeTest {
                 config.memory().ledger(),
                 () -> nanos);
         environment = new PeerEnvironment(
-                config, chain, new VirtualScheduler(), Runnable::run, new Random(1), List.of(), RelayHooks.NONE);
+                config, node, new VirtualScheduler(), Runnable::run, new Random(1), List.of(), RelayHooks.NONE);
         peer = new Peer(
                 environment, PEER, List.of(URI.create("http://peer:1")), Dialect.PUSH, false, (url, m, outcome) -> {});
     }
@@ -292,11 +292,7 @@ class CallbackNodeTest {
         CompletableFuture<Void> leader = new CompletableFuture<>();
         raft = envelope -> envelope.message().getIndex() == 0 ? leader : RaftCallback.ACCEPTED;
         List<CompletableFuture<Void>> stages = List.of(
-                post(MsgProp, 0),
-                chain.handoff()
-                        .wrap(chain.callback())
-                        .processSnapshot(envelope(0, MsgSnap, 0, 1))
-                        .toCompletableFuture());
+                post(MsgProp, 0), processSnapshot(envelope(0, MsgSnap, 0, 1)).toCompletableFuture());
         receive(MsgApp, 1);
 
         runAll();
@@ -323,8 +319,7 @@ class CallbackNodeTest {
 
     @Test
     void shouldKeepReceivedSnapshotWhenBudgetIsExceeded() throws Exception {
-        CompletionStage<Void> snapshot =
-                chain.handoff().wrap(chain.callback()).processSnapshot(envelope(0, MsgSnap, 5, 1));
+        CompletionStage<Void> snapshot = processSnapshot(envelope(0, MsgSnap, 5, 1));
         nanos += TimeUnit.SECONDS.toNanos(1);
 
         config.memory().charge(2 * BUDGET_BYTES);
@@ -341,7 +336,7 @@ class CallbackNodeTest {
         receive(MsgApp, 1);
         CompletableFuture<Void> proposal = post(MsgProp, 2);
 
-        chain.onExecutor().orElseThrow().close();
+        node.onExecutor().orElseThrow().close();
         environment.reports().unreachable(PEER);
         runAll();
         peer.close();
@@ -355,7 +350,7 @@ class CallbackNodeTest {
 
     @Test
     void shouldWaitForSubmissionOfLastReportsButNotForTheirDelivery() {
-        ExecutorHandoff callback = chain.onExecutor().orElseThrow();
+        ExecutorHandoff callback = node.onExecutor().orElseThrow();
         callback.close();
         environment.reports().unreachable(PEER);
         Thread closer = new Thread(() -> callback.flush(Timeouts.LONG.toMillis()));
@@ -374,7 +369,7 @@ class CallbackNodeTest {
     @Test
     void shouldDeliverLastReportsWhenExecutorIsShutDownDuringSlowCall() throws Exception {
         raft = envelope -> {
-            chain.onExecutor().orElseThrow().close();
+            node.onExecutor().orElseThrow().close();
             environment.reports().unreachable(PEER);
             executor = FULL;
             nanos += TimeUnit.SECONDS.toNanos(1);
@@ -412,7 +407,7 @@ class CallbackNodeTest {
     @Test
     void shouldDeliverLastReportWhenExecutorIsBrieflyFullAfterClose() {
         executor = FULL;
-        chain.onExecutor().orElseThrow().close();
+        node.onExecutor().orElseThrow().close();
         environment.reports().unreachable(PEER);
         pool.runNext();
 
@@ -428,7 +423,7 @@ class CallbackNodeTest {
         ExecutorService stopped = Executors.newSingleThreadExecutor();
         stopped.shutdown();
         start(Optional.of(stopped));
-        ExecutorHandoff handoff = chain.onExecutor().orElseThrow();
+        ExecutorHandoff handoff = node.onExecutor().orElseThrow();
         handoff.close();
 
         environment.reports().unreachable(PEER);
@@ -567,7 +562,7 @@ class CallbackNodeTest {
     private void check(long times) {
         LongStream.range(0, times).forEach(any -> {
             nanos += CallbackNode.CHECK_INTERVAL.toNanos();
-            stalledSince = chain.check(Set.of(PEER)).apply(PEER);
+            stalledSince = node.check(Set.of(PEER)).apply(PEER);
         });
     }
 
@@ -586,10 +581,11 @@ class CallbackNodeTest {
     }
 
     private CompletableFuture<Void> post(MessageType type, long index) throws Exception {
-        return chain.handoff()
-                .wrap(chain.callback())
-                .process(envelope(Envelope.NO_GROUP, type, index, 1))
-                .toCompletableFuture();
+        return node.processPost(envelope(Envelope.NO_GROUP, type, index, 1)).toCompletableFuture();
+    }
+
+    private CompletionStage<Void> processSnapshot(Envelope snapshot) throws Exception {
+        return node.handoff().call(snapshot, () -> node.processStored(snapshot));
     }
 
     private void runOneTurn() {
