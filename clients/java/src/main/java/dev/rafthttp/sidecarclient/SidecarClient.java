@@ -19,6 +19,7 @@ import dev.rafthttp.internal.concurrent.Stages;
 import dev.rafthttp.internal.concurrent.SystemScheduler;
 import dev.rafthttp.internal.health.RaftReports;
 import dev.rafthttp.internal.log.Failures;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.node.CallbackNode;
@@ -301,8 +302,7 @@ public final class SidecarClient implements RaftTransport {
     @Override
     public CompletableFuture<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {
         if (snapshot.message().getType() != MessageType.MsgSnap) {
-            throw new IllegalArgumentException(
-                    "cannot send " + snapshot.message().getType() + " as a snapshot");
+            throw new IllegalArgumentException("cannot send " + LogText.type(snapshot.message()) + " as a snapshot");
         }
         return outboundSnapshots.send(connected, snapshot, data, false);
     }

@@ -692,6 +692,18 @@ class SidecarClientTest {
         assertThat(endless.isClosed()).isTrue();
     }
 
+    @ParameterizedTest
+    @CsvSource({"2, MsgProp", "99, type 99"})
+    void shouldNameTypeWhenOtherMessageIsSentAsSnapshot(byte type, String name) throws Exception {
+        connect();
+        // The type as bytes, because a builder accepts only the known types.
+        Envelope other = new Envelope(PEER, Envelope.NO_GROUP, Message.parseFrom(new byte[] {0x08, type}));
+
+        assertThatThrownBy(() -> client.sendSnapshot(other, InputStream.nullInputStream(), 0))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessage("cannot send " + name + " as a snapshot");
+    }
+
     @Test
     void shouldFailSnapshotWhenDataCannotBeRead() throws Exception {
         connect();
