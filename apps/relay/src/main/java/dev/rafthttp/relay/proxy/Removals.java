@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tracks the members that a peer rejects as removed from the cluster, and the notices for their relays. Thread-safe. */
 final class Removals {
-    private static final Logger LOG = LoggerFactory.getLogger(Couplings.class);
+    private static final Logger LOG = LoggerFactory.getLogger(Removals.class);
 
     /** How long a notice is retained. This is long enough for the other relay to redial several times. */
     private static final Duration NOTICE_TTL = Duration.ofSeconds(5);
