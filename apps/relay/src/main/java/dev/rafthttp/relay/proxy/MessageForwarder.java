@@ -7,7 +7,6 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.StreamType;
@@ -261,12 +260,6 @@ final class MessageForwarder implements RaftNode {
                 proxied,
                 snapshot.peer(),
                 status);
-    }
-
-    @Override
-    public void reportRemoved(RemovedMemberException cause) {
-        // Removal responses are handled in Couplings, because this callback is invoked only for the first such
-        // response.
     }
 
     /** The path of an intercepted message. A post that is deferred is later forwarded like a streamed message. */
