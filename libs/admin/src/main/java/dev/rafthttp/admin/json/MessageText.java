@@ -23,23 +23,18 @@ public final class MessageText {
         return Documents.group(group).map(" in group "::concat).orElse("");
     }
 
-    /**
-     * Formats the sender, recipient, type, term, index, entry count, size and commit index. Member IDs are hexadecimal,
-     * and a missing ID is shown as {@code -}. The index of a MsgSnap is that of its snapshot, and a negative response
-     * is marked as {@code rejected}.
-     *
-     * @param bytes the encoded message size
-     */
-    public static String line(Message message, long bytes) {
-        return line(RoutedMessage.of(message), bytes);
-    }
-
     /** Formats a message after the time at which it was seen, in UTC with microseconds. */
     public static String line(Instant time, RoutedMessage routed) {
         return TIME.format(time) + "  " + line(routed, routed.message().getSerializedSize());
     }
 
-    /** Formats a message between two members. For a group message, appends the group and replica IDs in decimal. */
+    /**
+     * Formats the sender, recipient, type, term, index, entry count, size and commit index. Member IDs are hexadecimal,
+     * and a missing ID is shown as {@code -}. The index of a MsgSnap is that of its snapshot, and a negative response
+     * is marked as {@code rejected}. For a group message, appends the group and replica IDs in decimal.
+     *
+     * @param bytes the encoded message size
+     */
     public static String line(RoutedMessage routed, long bytes) {
         Message message = routed.message();
         long index = message.getType() == MessageType.MsgSnap

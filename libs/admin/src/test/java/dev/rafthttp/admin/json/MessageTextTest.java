@@ -14,8 +14,8 @@ class MessageTextTest {
     void shouldMarkResponseWhenItIsRejection() {
         message.setType(MessageType.MsgVoteResp);
 
-        assertThat(MessageText.line(message.build(), 8)).endsWith("commit 0");
-        assertThat(MessageText.line(message.setReject(true).build(), 8)).endsWith("commit 0  rejected");
+        assertThat(line(message)).endsWith("commit 0");
+        assertThat(line(message.setReject(true))).endsWith("commit 0  rejected");
     }
 
     @Test
@@ -23,6 +23,10 @@ class MessageTextTest {
         message.setType(MessageType.MsgSnap);
         message.getSnapshotBuilder().getMetadataBuilder().setIndex(42);
 
-        assertThat(MessageText.line(message.build(), 8)).contains("term 3  index 42  ");
+        assertThat(line(message)).contains("term 3  index 42  ");
+    }
+
+    private static String line(Message.Builder message) {
+        return MessageText.line(RoutedMessage.of(message.build()), 8);
     }
 }
