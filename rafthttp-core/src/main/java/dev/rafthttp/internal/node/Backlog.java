@@ -19,7 +19,7 @@ import java.util.function.LongSupplier;
  *
  * <p>Thread-safe, but only one thread at a time may call {@link #deliverNext}. No lock is held while the handler runs.
  */
-public final class Backlog {
+final class Backlog {
     private final MemoryBudget budget;
     private final MessageQueue queue;
     private final Dispatcher.Handler handler;
@@ -32,7 +32,7 @@ public final class Backlog {
     private final AtomicInteger inProgress = new AtomicInteger();
 
     /** @param onResumed runs when a stage completes and its flow has more messages, on the thread that completed it */
-    public Backlog(
+    Backlog(
             MemoryBudget budget,
             int maxFlowMessages,
             LongSupplier clock,
@@ -50,7 +50,7 @@ public final class Backlog {
     }
 
     /** Queues a message. Returns false if it was dropped instead. */
-    public boolean offer(Envelope envelope) {
+    boolean offer(Envelope envelope) {
         return queue.offer(new QueuedMessage(envelope));
     }
 
@@ -78,7 +78,7 @@ public final class Backlog {
     }
 
     /** Delivers the next queued message whose flow is not held. Returns false if there is none. */
-    public boolean deliverNext() {
+    boolean deliverNext() {
         Envelope next;
         Flow flow;
         int others;
@@ -135,7 +135,7 @@ public final class Backlog {
     }
 
     /** Drops all queued and later messages. */
-    public void close() {
+    void close() {
         queue.close(null);
     }
 }

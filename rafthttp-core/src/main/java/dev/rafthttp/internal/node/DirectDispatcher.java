@@ -16,15 +16,14 @@ import org.jspecify.annotations.Nullable;
  * Delivers messages on the thread that reads them. Only a proposal or a group's message whose predecessor Raft has not
  * accepted yet waits, in a {@link Backlog}. As long as Raft accepts every message immediately, no lock is acquired.
  */
-public final class DirectDispatcher implements Dispatcher {
+final class DirectDispatcher implements Dispatcher {
     private final Handler handler;
     private final Flusher flusher;
     private final Backlog backlog;
     private volatile boolean closed;
 
     /** @param pool drains the backlog, so that the Raft thread that completes a stage does not */
-    public DirectDispatcher(
-            MemoryBudget budget, int maxFlowMessages, LongSupplier clock, Executor pool, Handler handler) {
+    DirectDispatcher(MemoryBudget budget, int maxFlowMessages, LongSupplier clock, Executor pool, Handler handler) {
         this.handler = new OnOwnThread(handler);
         this.flusher = new Flusher(new Mailbox(pool), this::drain);
         this.backlog = new Backlog(budget, maxFlowMessages, clock, this.handler, flusher::signalLater);

@@ -17,7 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>Uses an OS file lock on {@code rafthttp.lock} in the directory, so the lock is released when the process exits.
  * The file is left in place and identifies the current or last holder.
  */
-public final class DirectoryLock implements AutoCloseable {
+final class DirectoryLock implements AutoCloseable {
     static final String NAME = "rafthttp.lock";
 
     /**
@@ -41,7 +41,7 @@ public final class DirectoryLock implements AutoCloseable {
      * @throws DirectoryInUseException if the directory is already locked
      * @throws IOException if the directory cannot be created or written
      */
-    public static DirectoryLock acquire(Path directory, String holder) throws IOException {
+    static DirectoryLock acquire(Path directory, String holder) throws IOException {
         SafeFiles.createDirectories(directory);
         Path real = directory.toRealPath();
         String self = holder + ", process " + ProcessHandle.current().pid();
@@ -90,7 +90,7 @@ public final class DirectoryLock implements AutoCloseable {
     }
 
     /** Returns the real path of the directory. */
-    public Path directory() {
+    Path directory() {
         return directory;
     }
 

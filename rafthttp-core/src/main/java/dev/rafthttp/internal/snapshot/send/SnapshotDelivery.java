@@ -120,7 +120,7 @@ public final class SnapshotDelivery {
     }
 
     /** Sets the size of the data that accompanies the message. */
-    public void setDataBytes(long size) {
+    void setDataBytes(long size) {
         dataBytes = size;
         meter.setTotal(size + message.getSerializedSize() + Long.BYTES);
     }
@@ -129,7 +129,7 @@ public final class SnapshotDelivery {
      * Charges a buffer to the memory budget until the transfer is complete. The caller must choose a size that fits in
      * the budget.
      */
-    public void chargeBuffer(int size) {
+    void chargeBuffer(int size) {
         memory.charge(size);
         bufferBytes.addAndGet(size);
         if (ended.get()) {
@@ -157,18 +157,18 @@ public final class SnapshotDelivery {
     }
 
     /** Switches to the peer's current URL. */
-    public void pickUrl() {
+    void pickUrl() {
         url = urls.pick();
     }
 
     /** Marks the current URL as unreachable and switches to the next. */
-    public void changeUrl() {
+    void changeUrl() {
         urls.unreachable(url);
         pickUrl();
     }
 
     /** Returns whether the URL in use is still configured for the peer. */
-    public boolean isUrlListed() {
+    boolean isUrlListed() {
         return urls.urls().contains(url);
     }
 
