@@ -16,8 +16,7 @@ module dev.rafthttp.core {
     exports dev.rafthttp.spi;
     exports dev.rafthttp.tls;
     exports dev.rafthttp.internal.certificate to
-            dev.rafthttp.client,
-            dev.rafthttp.server;
+            dev.rafthttp.client;
     exports dev.rafthttp.internal.codec to
             dev.rafthttp.client,
             dev.rafthttp.server;
@@ -41,9 +40,7 @@ module dev.rafthttp.core {
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.io to
-            dev.rafthttp.client,
-            dev.rafthttp.server,
-            dev.rafthttp.sidecarclient;
+            dev.rafthttp.client;
     exports dev.rafthttp.internal.link to
             dev.rafthttp.client,
             dev.rafthttp.server;
@@ -85,7 +82,6 @@ module dev.rafthttp.core {
             dev.rafthttp.client,
             dev.rafthttp.server;
     exports dev.rafthttp.internal.snapshot.receive to
-            dev.rafthttp.client,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.snapshot.send to
