@@ -223,14 +223,11 @@ final class NodeConnection extends AbstractConnection implements Connection.Upgr
 
     @Override
     public void onFillable() {
-        TransferBuffers.Loan pooled = TransferBuffers.OF_PROCESS.lend(exchange.expectedDataBytes());
         Runnable next;
-        try {
+        try (TransferBuffers.Loan pooled = TransferBuffers.OF_PROCESS.lend(exchange.expectedDataBytes())) {
             next = read(pooled.buffer());
         } catch (IOException | RuntimeException | Error e) {
             next = () -> abort(e);
-        } finally {
-            pooled.release();
         }
         next.run();
     }

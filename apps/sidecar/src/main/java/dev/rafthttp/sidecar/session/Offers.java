@@ -246,7 +246,7 @@ final class Offers {
         @Override
         public void onComplete(boolean written) {
             if (loan != null) {
-                loan.release();
+                loan.close();
                 loan = null;
             }
             if (written && isWritten) {

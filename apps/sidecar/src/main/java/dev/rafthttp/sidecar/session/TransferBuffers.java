@@ -22,10 +22,11 @@ final class TransferBuffers {
     private final Quota quota;
     private final ArrayPool<ByteBuffer> idle = new ArrayPool<>(MAX_LARGE, () -> ByteBuffer.allocateDirect(LARGE_BYTES));
 
-    /** A buffer with any position and limit. Release it once, when no read or write uses it. */
-    record Loan(ByteBuffer buffer, Runnable onRelease) {
-        void release() {
-            onRelease.run();
+    /** A buffer with any position and limit. Close it once, when no read or write uses it. */
+    record Loan(ByteBuffer buffer, Runnable onClose) implements AutoCloseable {
+        @Override
+        public void close() {
+            onClose.run();
         }
     }
 
@@ -39,11 +40,16 @@ final class TransferBuffers {
         if (wantedBytes > SharedBufferPool.MAX_BUFFER_BYTES) {
             Quota.Charge charge = quota.open();
             if (charge.reserveIfPlentiful(Quota.FREE_BYTES + LARGE_BYTES)) {
-                ByteBuffer large = idle.acquire();
-                return new Loan(large, () -> {
-                    idle.release(large);
+                try {
+                    ByteBuffer large = idle.acquire();
+                    return new Loan(large, () -> {
+                        idle.release(large);
+                        charge.close();
+                    });
+                } catch (OutOfMemoryError e) {
                     charge.close();
-                });
+                    throw e;
+                }
             }
         }
         RetainableByteBuffer pooled = SharedBufferPool.INSTANCE.acquire(SharedBufferPool.MAX_BUFFER_BYTES, true);

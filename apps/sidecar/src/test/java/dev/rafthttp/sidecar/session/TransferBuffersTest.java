@@ -18,7 +18,7 @@ class TransferBuffersTest {
     private int capacityFor(long bytes) {
         Loan loan = buffers.lend(bytes);
         int capacity = loan.buffer().capacity();
-        loan.release();
+        loan.close();
         return capacity;
     }
 
@@ -31,7 +31,7 @@ class TransferBuffersTest {
         assertThat(budget.usedBytes()).isEqualTo((long) MAX_LARGE * LARGE_BYTES);
         assertThat(capacityFor(Long.MAX_VALUE)).isEqualTo(MAX_BUFFER_BYTES);
 
-        loans.forEach(Loan::release);
+        loans.forEach(Loan::close);
         assertThat(budget.usedBytes()).isZero();
         assertThat(capacityFor(Long.MAX_VALUE)).isEqualTo(LARGE_BYTES);
     }
