@@ -181,8 +181,12 @@ public final class OutgoingSnapshots {
 
         private OutgoingData newFile() throws IOException {
             StagedSnapshot staged = directory.stage();
-            ended.thenRun(staged::abandon).thenRunAsync(staged::discard, disk);
-            staged.create(request.getSize());
+            try {
+                staged.create(request.getSize());
+            } finally {
+                // Only now, because the transfer may already have ended, and the deletion must follow the creation.
+                ended.thenRun(staged::abandon).thenRunAsync(staged::discard, disk);
+            }
             return new OutgoingData.InFile(staged);
         }
 
