@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
  * Any other bad record is an error, because a member must not forget what it has promised. That includes all that
  * {@link #replace} wrote, which was synced before the file got its name. The first record holds the number of those.
  *
- * <p>Damage to the last appended record cannot be distinguished from a crash.
+ * <p>Damage that extends to the end of the file cannot be distinguished from a crash, so all the appended records that
+ * it covers are dropped.
  */
 final class LogFile {
     private static final Logger LOG = LoggerFactory.getLogger(LogFile.class);

@@ -54,7 +54,7 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
         RaftTransport build(RaftCallback callback, Executor callbackExecutor, SnapshotReceiver snapshotReceiver);
     }
 
-    private interface Task {
+    interface Task {
         void run() throws IOException;
     }
 
@@ -64,6 +64,7 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
     private final Config config;
     private final StateMachine<R> stateMachine;
     private final Storage storage;
+    private final SnapshotTimer snapshotTimer;
     private final Raft raft;
     private final RaftTransport transport;
     private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor(this::newRaftThread);
@@ -92,6 +93,7 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
             throws IOException {
         this.config = config;
         this.stateMachine = stateMachine;
+        snapshotTimer = new SnapshotTimer(config, System::nanoTime);
         storage = new Storage(directory);
         try {
             raft = new Raft(config, storage, new Random());
@@ -233,10 +235,14 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
             failAppended("is no longer the leader");
         }
         if (isSnapshotDue()) {
-            storage.compact(appliedIndex, stateMachine, config.snapshotEvery() / 2, config.snapshotEveryBytes() / 2);
-            bytesSinceSnapshot = 0;
-            isSnapshotDamaged = false;
+            snapshotTimer.time("saved", appliedIndex, this::takeSnapshot);
         }
+    }
+
+    private void takeSnapshot() throws IOException {
+        storage.compact(appliedIndex, stateMachine, config.snapshotEvery() / 2, config.snapshotEveryBytes() / 2);
+        bytesSinceSnapshot = 0;
+        isSnapshotDamaged = false;
     }
 
     private boolean isSnapshotDue() {
@@ -259,7 +265,8 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
 
     private void sendSnapshot(Message message) {
         try {
-            SnapshotFiles.verify(storage.snapshotFile());
+            snapshotTimer.time(
+                    "verified", storage.snapshot().getIndex(), () -> SnapshotFiles.verify(storage.snapshotFile()));
         } catch (IOException e) {
             // The follower would reject this file every time, and this member could not restart from it either.
             LOG.warn("member {} cannot send its snapshot; taking a new one", config.id(), e);
@@ -276,7 +283,8 @@ public final class RaftNode<R extends @Nullable Object> implements AutoCloseable
         if (appliedIndex < storage.snapshot().getIndex()) {
             appliedIndex = storage.snapshot().getIndex();
             bytesSinceSnapshot = 0;
-            storage.snapshots().restore(storage.snapshot(), stateMachine);
+            snapshotTimer.time(
+                    "restored", appliedIndex, () -> storage.snapshots().restore(storage.snapshot(), stateMachine));
         }
         while (appliedIndex < raft.commitIndex()) {
             Entry entry = storage.entry(++appliedIndex);

@@ -444,6 +444,24 @@ class RaftNodeTest {
     }
 
     @Test
+    void shouldLogEachSnapshotOperation() throws Exception {
+        try (SnapshotLog log = new SnapshotLog()) {
+            lead();
+            commitUntilCompaction();
+            tick(Raft.RETRY_TICKS);
+            transport.next(MsgSnap, 3);
+            restart();
+            transport.deliver(from(2, MsgHeartbeat));
+            transport.next(MsgHeartbeatResp, 2);
+            node.close();
+
+            assertThat(log.lines)
+                    .map(line -> line.substring(0, line.indexOf(" the snapshot")))
+                    .containsSubsequence("INFO member 1 saved", "INFO member 1 verified", "INFO member 1 restored");
+        }
+    }
+
+    @Test
     void shouldRejectProposalAndNameKnownLeaderWhenFollower() throws Exception {
         start(NO_TICKS);
         assertThat(rejectionOf(propose("a")).leader()).isEmpty();
