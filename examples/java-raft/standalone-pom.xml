@@ -28,6 +28,13 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
+      <!-- The test cluster and the nemesis. -->
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-junit</artifactId>
+      <version>${rafthttp.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <version>6.1.3</version>
@@ -47,9 +54,8 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.15.0</version>
         <configuration>
-          <!-- These two run only in the rafthttp checkout. -->
+          <!-- This test runs only in the rafthttp checkout. -->
           <testExcludes>
-            <testExclude>**/NemesisIT.java</testExclude>
             <testExclude>**/ProcessIT.java</testExclude>
           </testExcludes>
         </configuration>
@@ -61,6 +67,22 @@
           <!-- The tests provoke many warnings. They are in target/surefire-reports. -->
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
         </configuration>
+      </plugin>
+      <plugin>
+        <!-- Runs NemesisIT in mvn verify. -->
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <version>3.6.0</version>
+        <configuration>
+          <redirectTestOutputToFile>true</redirectTestOutputToFile>
+        </configuration>
+        <executions>
+          <execution>
+            <goals>
+              <goal>integration-test</goal>
+              <goal>verify</goal>
+            </goals>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -41,6 +41,10 @@
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-junit</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-metrics</artifactId>
     </dependency>
     <dependency>
