@@ -41,8 +41,7 @@ import picocli.CommandLine.Spec;
 /** Runs the published benchmarks, records their results, and generates the pages from that record. */
 @Command(
         name = "report",
-        description =
-                "Run all benchmarks (about 30 minutes), and update the benchmark page, the README and the comparison.",
+        description = "Run all benchmarks (about 30 minutes), and update the benchmark page and the README.",
         mixinStandardHelpOptions = true)
 final class Report implements Callable<Integer> {
     private static final List<Scenario> SCENARIOS =

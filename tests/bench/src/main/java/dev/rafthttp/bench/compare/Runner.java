@@ -17,8 +17,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.time.LocalDate;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -165,14 +163,25 @@ public record Runner(
         return command;
     }
 
-    /** Describes the date and the machine. */
-    public static String machine() {
+    /** Describes the machine. */
+    public static String machine() throws IOException {
         return Lines.format(
-                "%s, %d cores, %s %s",
-                LocalDate.now(ZoneOffset.UTC),
+                "%d cores of %s, %s %s",
                 Runtime.getRuntime().availableProcessors(),
+                processor(),
                 System.getProperty("os.name"),
                 System.getProperty("os.version"));
+    }
+
+    /** Returns the processor's model, or its architecture where the system names no model. */
+    private static String processor() throws IOException {
+        Path cpuInfo = Path.of("/proc/cpuinfo");
+        List<String> lines = Files.exists(cpuInfo) ? Files.readAllLines(cpuInfo) : List.of();
+        return lines.stream()
+                .filter(line -> line.startsWith("model name"))
+                .map(line -> line.substring(line.indexOf(':') + 1).strip())
+                .findFirst()
+                .orElse(System.getProperty("os.arch"));
     }
 
     /** Describes the JVM of the Java programs, in Markdown. */

@@ -48,6 +48,9 @@ public final class Page {
     private static final Path TEMPLATE = Checkout.resolve("tests/bench/src/main/templates/benchmarks.md.in");
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{\\{([\\w-]+)}}");
 
+    /** A row that the table of every store has. */
+    private static final String WRITES = "64 writers: writes/s";
+
     private final Results results;
     private final List<Chart> charts = new ArrayList<>();
     private final Map<String, String> sections = new HashMap<>();
@@ -65,7 +68,8 @@ public final class Page {
         Page page = new Page(results);
         page.addCharts();
         page.addTables();
-        Map<String, String> files = new HashMap<>(new Summary(results).render());
+        Map<String, String> files = new HashMap<>();
+        files.put(Summary.README, new Summary(results).render());
         files.put("docs/design/benchmarks.md", page.fill(Files.readString(TEMPLATE)));
         page.charts.forEach(chart -> files.put("docs/" + imageOf(chart), chart.svg()));
         return files;
@@ -120,7 +124,7 @@ public final class Page {
     private void addTable(String name, List<StoreKind> stores, String title) {
         Table table = results.table(name);
         // Fail instead of printing a table without one of its columns.
-        stores.forEach(store -> table.get(Summary.WRITES, store.title()));
+        stores.forEach(store -> table.get(WRITES, store.title()));
         sections.put(name, table.markdown(title, WriteTable.RATIOS).strip());
     }
 

@@ -101,10 +101,6 @@ public final class Results {
         return require(tables, name);
     }
 
-    boolean isDisturbed() {
-        return tables.values().stream().anyMatch(table -> table.disturbance().isPresent());
-    }
-
     private static <T> T require(Map<String, T> entries, String name) {
         T entry = entries.get(name);
         if (entry == null) {

@@ -60,9 +60,6 @@ class PageTest {
 
         assertThat(files)
                 .hasEntrySatisfying(
-                        "README.md",
-                        text -> assertThat(text.contains("withheld CPU time")).isEqualTo(isDisturbed))
-                .hasEntrySatisfying(
                         "docs/design/benchmarks.md",
                         text -> assertThat(text.contains("of these 2 measurements"))
                                 .isEqualTo(isDisturbed));
