@@ -12,14 +12,18 @@ import dev.rafthttp.metrics.export.MicrometerMetrics;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.testkit.ClosedPort;
+import dev.rafthttp.testkit.RawConnection;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Metrics;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.prometheus.metrics.exporter.httpserver.HTTPServer;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
+import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
@@ -58,6 +62,25 @@ class EmbeddedMetricsTest {
                     .contains("etcd_network_active_peers", "rafthttp_queued_messages");
         } finally {
             registry.clear();
+        }
+    }
+
+    @Test
+    void shouldServeRegistryOverHttp() throws IOException {
+        PrometheusRegistry registry = new PrometheusRegistry();
+        try (JettyRaftTransport transport = JettyRaftTransport.builder(id, cluster)
+                        .listener(PrometheusMetrics.in(registry).of(id))
+                        .build(callback);
+                HTTPServer server = HTTPServer.builder()
+                        .hostname("127.0.0.1")
+                        .port(0)
+                        .registry(registry)
+                        .buildAndStart()) {
+            addPeer(transport);
+
+            assertThat(RawConnection.exchange(
+                            URI.create("http://127.0.0.1:" + server.getPort()), "GET /metrics HTTP/1.0\n\n"))
+                    .contains("rafthttp_queued_messages{");
         }
     }
 
