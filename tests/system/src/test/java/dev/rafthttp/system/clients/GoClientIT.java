@@ -44,7 +44,8 @@ class GoClientIT {
                 "clients/go/sidecartest",
                 "clients/go/etcdraft",
                 "clients/go/etcdraft36",
-                "clients/go/hashicorpraft"
+                "clients/go/hashicorpraft",
+                "examples/minimal/go/calls"
             })
     @Tag("nodes")
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
