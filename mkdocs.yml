@@ -40,7 +40,7 @@ not_in_nav: |
 nav:
   - Getting started:
       - Overview: index.md
-      - Library: getting-started/library.md
+      - Library: guides/tutorial.md
       - Sidecar: getting-started/sidecar.md
       - Relay: getting-started/relay.md
       - Find a bug: getting-started/find-a-bug.md
@@ -49,17 +49,17 @@ nav:
           - guides/library.md
           - guides/message-formats.md
           - guides/microraft.md
-          - guides/your-raft-library.md
+          - guides/clients.md
           - guides/groups.md
           - guides/snapshots.md
           - guides/example-node.md
-          - guides/test-your-own-node.md
+          - guides/cluster-tests.md
       - Deploy:
-          - guides/installation.md
+          - guides/deployment.md
           - guides/sidecar.md
           - guides/relay.md
           - guides/tls.md
-          - guides/proxies.md
+          - guides/networks.md
           - guides/compression.md
           - guides/kubernetes.md
       - Operate:
@@ -68,7 +68,7 @@ nav:
           - guides/troubleshooting.md
           - guides/traces.md
       - Test:
-          - guides/testing-with-faults.md
+          - guides/fault-testing.md
           - guides/safety-checker.md
   - Reference:
       - reference/options.md
@@ -80,7 +80,7 @@ nav:
       - reference/raft-status.md
       - reference/protocol.md
       - reference/conformance.md
-      - reference/versioning.md
+      - reference/compatibility.md
       - reference/glossary.md
   - Design:
       - design/architecture.md
@@ -91,7 +91,7 @@ nav:
       - design/compatibility.md
       - design/findings.md
       - design/jetty.md
-      - design/testing.md
+      - design/development.md
       - design/cluster-tests.md
       - design/releasing.md
       - adr/README.md

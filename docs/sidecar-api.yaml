@@ -107,7 +107,7 @@ paths:
     get:
       operationId: faults
       summary: Get the fault rules and their counters.
-      description: docs/guides/testing-with-faults.md explains the rules. The sidecar must be started with `--enable-faults`.
+      description: docs/guides/fault-testing.md explains the rules. The sidecar must be started with `--enable-faults`.
       responses:
         "200": {$ref: "#/components/responses/Faults"}
         "403": {$ref: "#/components/responses/NotEnabled"}

@@ -124,7 +124,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Mutation testing, on demand; see docs/design/testing.md. -->
+      <!-- Mutation testing, on demand; see docs/design/development.md. -->
       <id>pit</id>
       <build>
         <plugins>

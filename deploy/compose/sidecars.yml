@@ -1,5 +1,5 @@
 # Three sidecars, and a place for the node beside each. A second file must give node-a, node-b and node-c an image or a
-# build; see docs/guides/test-your-own-node.md. This one names none, so that a mistake cannot start another node.
+# build; see docs/guides/cluster-tests.md. This one names none, so that a mistake cannot start another node.
 #
 # PORT_PREFIX replaces the 818 in the published ports, and SIDECAR_JAVA_OPTS sets JVM options.
 

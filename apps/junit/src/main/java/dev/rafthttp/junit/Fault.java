@@ -11,7 +11,7 @@ import java.util.function.Function;
 
 /**
  * A message fault for a {@link RaftNetwork} to inject, such as {@code drop(MsgHeartbeat).from("a").to("b")}. A fault
- * created without message types applies to all types. See docs/guides/testing-with-faults.md.
+ * created without message types applies to all types. See docs/guides/fault-testing.md.
  *
  * <p>Instances are immutable: each method returns a new fault, or throws {@link IllegalArgumentException} if its
  * argument is out of range.

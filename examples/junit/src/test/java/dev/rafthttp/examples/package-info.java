@@ -1,4 +1,4 @@
-/** Example tests for docs/guides/testing-with-faults.md. */
+/** Example tests for docs/guides/fault-testing.md. */
 @NullMarked
 package dev.rafthttp.examples;
 

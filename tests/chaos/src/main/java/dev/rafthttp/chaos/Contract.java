@@ -10,14 +10,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Checks that the nodes serve the requests of docs/guides/test-your-own-node.md, before any fault. A response that no
+ * Checks that the nodes serve the requests of docs/guides/cluster-tests.md, before any fault. A response that no
  * correct node gives fails at once. Only a missing response or status 5xx is retried.
  *
  * @param startTimeout how long the nodes may take to start, and to elect a leader
  * @param timeout how long a working cluster may take for anything else
  */
 record Contract(List<Member> members, Waits waits, Duration startTimeout, Duration timeout) {
-    static final String GUIDE = "docs/guides/test-your-own-node.md";
+    static final String GUIDE = "docs/guides/cluster-tests.md";
     private static final String VALUE = "hello world";
 
     /** @throws TestFailure if a node breaks the contract */

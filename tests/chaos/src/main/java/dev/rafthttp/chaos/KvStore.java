@@ -7,7 +7,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** A client for the requests of docs/guides/test-your-own-node.md, which all example stores serve. */
+/** A client for the requests of docs/guides/cluster-tests.md, which all example stores serve. */
 record KvStore(Http http, String member) implements Store {
     private static final int NOT_FOUND = 404;
 

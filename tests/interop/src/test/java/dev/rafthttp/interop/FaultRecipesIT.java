@@ -18,7 +18,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the recipes in docs/guides/testing-with-faults.md against real etcd members. After each recipe, clears the
+ * Runs the recipes in docs/guides/fault-testing.md against real etcd members. After each recipe, clears the
  * faults and checks that no acknowledged put was lost, all members agree, and no safety property was violated.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
