@@ -50,7 +50,7 @@ nav:
           - guides/clients.md
           - guides/groups.md
           - guides/snapshots.md
-          - guides/example-node.md
+          - guides/example-stores.md
           - guides/cluster-tests.md
       - Deploy:
           - guides/deployment.md
