@@ -1,5 +1,5 @@
 // A replicated key-value store built on go.etcd.io/raft, with a persistent log. Members communicate only through
-// rafthttp sidecars. See docs/guides/clients.md for how to run a cluster.
+// rafthttp sidecars. See docs/guides/example-stores.md for how to run a cluster.
 package main
 
 import (

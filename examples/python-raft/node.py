@@ -2,7 +2,7 @@
 """A replicated key-value store behind a rafthttp sidecar, using the client in clients/python.
 
 Start with this file: it connects Raft (raft.py, storage.py, database.py), the sidecar and the store's HTTP API (api.py).
-See docs/guides/clients.md for how to run a cluster.
+See docs/guides/example-stores.md for how to run a cluster.
 """
 
 import argparse

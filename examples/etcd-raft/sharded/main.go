@@ -1,5 +1,5 @@
 // A sharded key-value store that spreads keys over many go.etcd.io/raft groups. All groups on a member share one
-// goroutine, one write-ahead log, and one rafthttp sidecar. See docs/guides/clients.md for how to run a
+// goroutine, one write-ahead log, and one rafthttp sidecar. See docs/guides/example-stores.md for how to run a
 // cluster.
 package main
 

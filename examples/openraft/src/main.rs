@@ -1,5 +1,5 @@
 //! A replicated key-value store built on openraft, with the options and the HTTP API of examples/raft-rs. See
-//! docs/guides/clients.md for how to run a cluster.
+//! docs/guides/example-stores.md for how to run a cluster.
 
 mod disk;
 #[path = "../../raft-rs/src/http.rs"]

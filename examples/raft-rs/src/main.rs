@@ -1,5 +1,5 @@
 //! A replicated key-value store built on raft-rs, with a persistent log. Members communicate only
-//! through rafthttp sidecars. See docs/guides/clients.md for how to run a cluster.
+//! through rafthttp sidecars. See docs/guides/example-stores.md for how to run a cluster.
 
 mod disk;
 mod http;
