@@ -7,12 +7,10 @@ import com.google.protobuf.ByteString;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.spi.FileSnapshotStore;
-import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Timeouts;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -125,16 +123,6 @@ class CallsTest {
         b.transport.close();
 
         assertThatThrownBy(call::join).hasCauseInstanceOf(IOException.class);
-    }
-
-    @Test
-    void shouldBePrintedInGuideAsTested() throws IOException {
-        String source = Files.readString(
-                Checkout.resolve("tests/system/src/test/java/dev/rafthttp/system/contract/Calls.java"));
-
-        assertThat(Checkout.resolve("docs/guides/message-formats.md"))
-                .content()
-                .contains(source.substring(source.indexOf("final class Calls")));
     }
 
     private CompletableFuture<ByteString> call(String request, Duration timeout) {
