@@ -72,7 +72,6 @@ nav:
       - reference/options.md
       - reference/session.md
       - reference/http-api.md
-      - reference/javadoc.md
       - reference/metrics.md
       - reference/log-messages.md
       - reference/raft-status.md

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletionStage;
  * Carries Raft messages between the local member and its peers; etcd's {@code rafthttp.Transporter}.
  *
  * <p>A node that uses only this interface and {@link RaftCallback} runs in both forms: {@code JettyRaftTransport}
- * embeds the library, and {@code SidecarClient} connects to a sidecar. docs/guides/library.md lists their differences.
+ * embeds the library, and {@code SidecarClient} connects to a sidecar. docs/guides/clients.md lists their differences.
  *
  * <p>Thread-safe. A test double may implement this interface, but may need changes after an upgrade, because minor
  * releases may add abstract methods. For that reason, production code should not implement it.

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the library with only the JDK modules that docs/reference/compatibility.md requires. */
+/** Runs the library with only the JDK modules that docs/guides/library.md requires. */
 class CustomRuntimeIT {
     /** Logback needs java.xml. */
     private static final String BASE_MODULES = "java.base,java.naming,java.xml";
