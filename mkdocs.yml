@@ -59,7 +59,6 @@ nav:
           - guides/tls.md
           - guides/networks.md
           - guides/compression.md
-          - guides/kubernetes.md
       - Operate:
           - guides/monitoring.md
           - guides/operations.md

@@ -1,4 +1,4 @@
-# A three-member Raft cluster. Each pod runs a node and its sidecar. See docs/guides/kubernetes.md.
+# A three-member Raft cluster. Each pod runs a node and its sidecar. See docs/guides/deployment.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

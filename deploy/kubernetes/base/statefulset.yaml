@@ -12,7 +12,7 @@ spec:
   # A recreated pod has a new address, and cluster DNS may return the old one for 30 s. Wait longer than that before a
   # rolling update restarts the next pod, because two members that have both moved cannot find each other. The wait
   # also lets the member catch up with the log. With parallel pod management, this takes effect from Kubernetes 1.34;
-  # for earlier releases, see docs/guides/kubernetes.md.
+  # for earlier releases, see docs/guides/deployment.md.
   minReadySeconds: 35
   selector:
     matchLabels:

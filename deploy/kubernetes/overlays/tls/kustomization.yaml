@@ -1,4 +1,4 @@
-# Enables mutual TLS between peers. Create the Secret and the CA ConfigMap first; see docs/guides/kubernetes.md.
+# Enables mutual TLS between peers. Create the Secret and the CA ConfigMap first; see docs/guides/deployment.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
