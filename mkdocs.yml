@@ -58,7 +58,6 @@ nav:
           - guides/relay.md
           - guides/tls.md
           - guides/networks.md
-          - guides/compression.md
       - Operate:
           - guides/monitoring.md
           - guides/operations.md
