@@ -59,7 +59,6 @@ nav:
           - guides/tls.md
           - guides/networks.md
       - Operate:
-          - guides/monitoring.md
           - guides/operations.md
           - guides/troubleshooting.md
           - guides/traces.md
@@ -72,7 +71,6 @@ nav:
       - reference/http-api.md
       - reference/metrics.md
       - reference/log-messages.md
-      - reference/raft-status.md
       - reference/protocol.md
       - reference/conformance.md
       - reference/compatibility.md

@@ -193,7 +193,7 @@ paths:
   /:
     get:
       operationId: dashboard
-      summary: Get the cluster dashboard. See docs/guides/monitoring.md.
+      summary: Get the cluster dashboard. See docs/guides/operations.md.
       description: The dashboard and its files need no token. The dashboard asks the user for it.
       security: []
       responses:
@@ -887,7 +887,7 @@ components:
           type: array
           items: {$ref: "#/components/schemas/PeerStatus"}
     Raft:
-      description: Raft state inferred from the observed messages (docs/reference/raft-status.md). Unknown values are absent. The fields from `state` to `followers` describe group 0.
+      description: Raft state inferred from the observed messages (docs/guides/operations.md). Unknown values are absent. The fields from `state` to `followers` describe group 0.
       type: object
       required: [time, state, followers, unreachable, withoutNode, elections, outages]
       additionalProperties: false

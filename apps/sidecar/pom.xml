@@ -46,7 +46,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- Used by the example in docs/guides/monitoring.md. -->
+      <!-- Used by the example in docs/guides/operations.md. -->
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-sdk-testing</artifactId>
       <scope>test</scope>
