@@ -61,7 +61,6 @@ nav:
       - Operate:
           - guides/operations.md
           - guides/troubleshooting.md
-          - guides/traces.md
       - Test:
           - guides/fault-testing.md
           - guides/safety-checker.md
@@ -70,7 +69,6 @@ nav:
       - reference/session.md
       - reference/http-api.md
       - reference/metrics.md
-      - reference/log-messages.md
       - reference/protocol.md
       - reference/conformance.md
       - reference/compatibility.md
