@@ -41,7 +41,6 @@ nav:
   - Getting started:
       - Overview: index.md
       - Library: guides/tutorial.md
-      - Find a bug: getting-started/find-a-bug.md
   - Guides:
       - Integrate:
           - guides/library.md

@@ -1,4 +1,4 @@
-"""Runs three nodes under the nemesis. docs/getting-started/find-a-bug.md explains this test."""
+"""Runs three nodes under the nemesis. docs/guides/fault-testing.md explains this test."""
 
 import asyncio
 import hashlib

@@ -1,4 +1,4 @@
-"""Runs the Raft under the nemesis, mapped as docs/guides/fault-testing.md says. measure.py starts this test."""
+"""Runs the Raft under the nemesis, mapped as docs/guides/message-formats.md says. measure.py starts this test."""
 
 import asyncio
 import json
