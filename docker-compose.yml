@@ -5,7 +5,7 @@
 #   curl http://127.0.0.1:8083/kv/greeting
 #
 # Each node connects to its sidecar over a Unix socket in a shared volume, and only the sidecars use the peer network.
-# The fault tests in docs/design/cluster-tests.md use this file.
+# The fault tests in docs/guides/cluster-tests.md use this file.
 
 x-sidecar: &sidecar
   image: rafthttp

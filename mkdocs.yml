@@ -82,6 +82,5 @@ nav:
       - design/findings.md
       - design/jetty.md
       - design/development.md
-      - design/cluster-tests.md
       - design/releasing.md
       - adr/README.md

@@ -7,7 +7,7 @@
 # RAFT_NODE selects the store: go (examples/etcd-raft), sharded (examples/etcd-raft/sharded, 64 groups), hashicorp
 # (examples/hashicorp-raft), rust (examples/raft-rs) or openraft (examples/openraft).
 #
-# The fault tests in docs/design/cluster-tests.md use this file.
+# The fault tests in docs/guides/cluster-tests.md use this file.
 
 x-node: &node
   image: rafthttp-${RAFT_NODE:-go}-raft
