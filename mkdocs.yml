@@ -69,7 +69,6 @@ nav:
       - reference/http-api.md
       - reference/metrics.md
       - reference/protocol.md
-      - reference/conformance.md
       - reference/compatibility.md
       - reference/glossary.md
   - Design:

@@ -79,7 +79,7 @@ public final class Fixture {
         String value = placeholder.equals("dir") ? directory.toString() : values.get(placeholder);
         if (value == null) {
             throw new IllegalArgumentException(
-                    "unknown placeholder {" + placeholder + "}; see docs/reference/conformance.md");
+                    "unknown placeholder {" + placeholder + "}; see docs/reference/protocol.md");
         }
         return value;
     }
