@@ -77,9 +77,6 @@ nav:
       - design/security.md
       - design/benchmarks.md
       - design/comparison.md
-      - design/compatibility.md
-      - design/findings.md
       - design/jetty.md
       - design/development.md
-      - design/releasing.md
       - adr/README.md

@@ -43,7 +43,7 @@ class VersionMatrixIT {
 
     /**
      * Forces early snapshots to work around an etcd 3.5 bug: without a snapshot, a restarted member can mark live
-     * members as removed. See docs/design/findings.md.
+     * members as removed. See docs/reference/compatibility.md.
      */
     private static final String SNAPSHOTS = "--snapshot-count=100";
 
