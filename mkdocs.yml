@@ -38,37 +38,35 @@ not_in_nav: |
   /javadoc/
 
 nav:
-  - Getting started:
-      - Overview: index.md
-      - Library: guides/tutorial.md
-  - Guides:
-      - Integrate:
-          - guides/library.md
-          - guides/message-formats.md
-          - guides/microraft.md
-          - guides/clients.md
-          - guides/groups.md
-          - guides/snapshots.md
-          - guides/example-stores.md
-          - guides/cluster-tests.md
-      - Deploy:
-          - guides/deployment.md
-          - guides/sidecar.md
-          - guides/relay.md
-          - guides/tls.md
-          - guides/networks.md
-      - Operate:
-          - guides/operations.md
-          - guides/troubleshooting.md
-      - Test:
-          - guides/fault-testing.md
-          - guides/safety-checker.md
+  - Overview: index.md
+  - Library:
+      - guides/tutorial.md
+      - guides/library.md
+      - guides/microraft.md
+      - guides/message-formats.md
+      - guides/snapshots.md
+      - guides/groups.md
+  - Sidecar and relay:
+      - guides/sidecar.md
+      - guides/clients.md
+      - guides/example-stores.md
+      - guides/relay.md
+  - Production:
+      - guides/deployment.md
+      - guides/tls.md
+      - guides/networks.md
+      - guides/operations.md
+      - guides/troubleshooting.md
+  - Testing a Raft:
+      - guides/fault-testing.md
+      - guides/safety-checker.md
+      - guides/cluster-tests.md
   - Reference:
       - reference/options.md
-      - reference/session.md
       - reference/http-api.md
       - reference/metrics.md
       - reference/protocol.md
+      - reference/session.md
       - reference/compatibility.md
       - reference/glossary.md
   - Design:
