@@ -44,7 +44,7 @@ import org.yaml.snakeyaml.Yaml;
 
 /**
  * Fills and drains the queues of a sidecar that runs in a cgroup. The resource settings, heap size and probes come from
- * the Kubernetes manifest. Prints the startup time and peak memory usage for docs/guides/operations.md.
+ * the Kubernetes manifest. Prints the startup time and peak memory usage.
  */
 @Tag("service")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
