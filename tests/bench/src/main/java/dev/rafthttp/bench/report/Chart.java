@@ -69,7 +69,10 @@ record Chart(String id, String title, Better better, List<Bar> bars) {
                     .max(Comparator.comparingDouble(other -> better.lossFactor(ours.value(), other.value())))
                     .ifPresent(best -> rows.add(Lines.format(
                             "| %s | %s | %s | %s |",
-                            title, ours, best, ours.value().dividedBy(best.value()))));
+                            title,
+                            ours.contender().title(),
+                            best.contender().title(),
+                            ours.value().dividedBy(best.value()))));
         }
         return rows;
     }

@@ -24,7 +24,7 @@ class ChartTest {
     @Test
     void shouldListOnlyClearLossesAgainstAlternativesWithTls() {
         assertThat(new Chart("a", "µs", Better.LOWER, BARS).losses())
-                .containsExactly("| µs | sidecars: 400 (300–680) | etcd: 160 (150–170) | 2.50 × |");
+                .containsExactly("| µs | sidecars | etcd | 2.50 × |");
         assertThat(new Chart("a", "MB/s", Better.HIGHER, BARS).losses()).isEmpty();
     }
 
