@@ -887,7 +887,7 @@ components:
           type: array
           items: {$ref: "#/components/schemas/PeerStatus"}
     Raft:
-      description: Raft state inferred from the observed messages (docs/guides/operations.md). Unknown values are absent. The fields from `state` to `followers` describe group 0.
+      description: Raft state inferred from the observed messages (see "Raft status" in docs/guides/operations.md). Unknown values are absent. The fields from `state` to `followers` describe group 0.
       type: object
       required: [time, state, followers, unreachable, withoutNode, elections, outages]
       additionalProperties: false
