@@ -45,7 +45,18 @@ paths:
           content:
             text/event-stream:
               schema:
-                type: string
+                description: One event of the stream.
+                type: object
+                required: [id, event, data]
+                additionalProperties: false
+                properties:
+                  id: {$ref: "#/components/schemas/EventId"}
+                  event:
+                    type: string
+                  data:
+                    type: string
+                    contentMediaType: application/json
+                    contentSchema: {$ref: "#/components/schemas/Event"}
         "400": {$ref: "#/components/responses/Error"}
         "503": {$ref: "#/components/responses/Error"}
         default: {$ref: "#/components/responses/Rejected"}
@@ -246,8 +257,8 @@ components:
     Rejected:
       description: |
         Possible for any request. 401, with `WWW-Authenticate`: the token is missing or wrong. 403: a web page of
-        another site caused the request, other than by a link to the dashboard, or, without a token, its `Host` is not loopback. 405, with `Allow`: the path
-        does not support this method.
+        another site caused the request, other than by a link to the dashboard, or, without a token, its `Host` is not
+        loopback. 405, with `Allow`: the path does not support this method.
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
