@@ -40,7 +40,8 @@ module dev.rafthttp.core {
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.io to
-            dev.rafthttp.client;
+            dev.rafthttp.client,
+            dev.rafthttp.microraft;
     exports dev.rafthttp.internal.link to
             dev.rafthttp.client,
             dev.rafthttp.server;

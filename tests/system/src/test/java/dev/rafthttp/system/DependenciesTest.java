@@ -21,6 +21,10 @@ import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.receive.StagedSnapshot;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import dev.rafthttp.internal.snapshot.send.GuardedSource;
+import java.lang.module.ModuleDescriptor;
+import java.lang.module.ModuleFinder;
+import java.net.URISyntaxException;
+import java.nio.file.Path;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -67,6 +71,28 @@ class DependenciesTest {
                                 GuardedSource.class,
                                 StagingDirectory.class,
                                 StagedSnapshot.class))))
+                .check(CLASSES);
+    }
+
+    /** The adapter is an automatic module, so the compiler does not check its access to core. */
+    @Test
+    void shouldUseOnlyExportedPackagesOfCoreInMicroRaftAdapter() throws URISyntaxException {
+        Path core = Path.of(LocalNode.class
+                .getProtectionDomain()
+                .getCodeSource()
+                .getLocation()
+                .toURI());
+        String[] exported =
+                ModuleFinder.of(core).find("dev.rafthttp.core").orElseThrow().descriptor().exports().stream()
+                        .filter(export ->
+                                !export.isQualified() || export.targets().contains("dev.rafthttp.microraft"))
+                        .map(ModuleDescriptor.Exports::source)
+                        .toArray(String[]::new);
+
+        noClasses()
+                .that(in(Set.of(ShippedModule.MICRORAFT)))
+                .should()
+                .dependOnClassesThat(not(resideInAnyPackage(exported)).and(in(Set.of(ShippedModule.CORE))))
                 .check(CLASSES);
     }
 
