@@ -105,8 +105,8 @@ public final class FrameBuffer {
     private final ByteOutput dataOutput = new DataOutput();
 
     /**
-     * Returns the number of bytes that are held in memory twice while a message is being written. Small entries are
-     * copied into the buffer, but their originals may not be freed: one large entry that is referenced rather than
+     * Returns the number of bytes that are held in memory twice while a message is being written. Small values are
+     * copied into the buffer, but their originals may not be freed: one large value that is referenced rather than
      * copied can keep the whole source array reachable.
      */
     public static long copiedBesideOriginal(Message message) {
@@ -115,12 +115,30 @@ public final class FrameBuffer {
         }
         long copied = 0;
         for (Entry entry : message.getEntriesList()) {
-            if (entry.getData().size() < REFERENCE_BYTES
-                    && entry.getUnknownFields().getSerializedSize() < REFERENCE_BYTES) {
-                copied += CodedOutputStream.computeMessageSize(Message.ENTRIES_FIELD_NUMBER, entry);
+            copied += CodedOutputStream.computeMessageSize(Message.ENTRIES_FIELD_NUMBER, entry)
+                    - referencedBytes(entry.getData());
+            if (mayHaveUnknownFields(entry)) {
+                copied -= referencedBytes(entry.getUnknownFields());
             }
         }
         return message.getSerializedSize() - copied >= REFERENCE_BYTES ? copied : 0;
+    }
+
+    private static long referencedBytes(ByteString value) {
+        return value.size() < REFERENCE_BYTES ? 0 : value.size();
+    }
+
+    private static long referencedBytes(UnknownFieldSet fields) {
+        long bytes = 0;
+        for (UnknownFieldSet.Field field : fields.asMap().values()) {
+            for (ByteString value : field.getLengthDelimitedList()) {
+                bytes += referencedBytes(value);
+            }
+            for (UnknownFieldSet group : field.getGroupList()) {
+                bytes += referencedBytes(group);
+            }
+        }
+        return bytes;
     }
 
     /** Returns the number of bytes added since the last {@link #clear}. */
@@ -151,10 +169,14 @@ public final class FrameBuffer {
         // A message that fits in an array is copied whole, so that it needs only one write.
         reservedBytes = size <= ARRAY_BYTES ? size : 0;
         ensureCapacity(reservedBytes);
+        serialize(message);
+        reservedBytes = 0;
+    }
+
+    private void serialize(MessageLite message) {
         try {
             message.writeTo(messages);
             messages.flush();
-            reservedBytes = 0;
         } catch (IOException e) {
             throw new UncheckedIOException("cannot encode message", e);
         }
@@ -186,7 +208,7 @@ public final class FrameBuffer {
         position = at;
         putBytes(data);
         if (mayHaveUnknownFields(entry)) {
-            putBytes(entry.getUnknownFields().toByteString());
+            serialize(entry.getUnknownFields());
         }
     }
 

@@ -10,6 +10,7 @@ import dev.rafthttp.raftpb.EntryType;
 import dev.rafthttp.raftpb.Message;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -109,6 +110,30 @@ class FrameBufferTest {
         assertThat(pieces().get(1).byteAt(0)).isEqualTo((byte) 42);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {40_000, 1 << 20})
+    void shouldNotCopyLargeUnknownField(int size) {
+        byte[] array = new byte[size];
+        putEntry(Entry.newBuilder()
+                .setUnknownFields(unknown(List.of(UnsafeByteOperations.unsafeWrap(array))))
+                .build());
+
+        array[array.length - 1] = 42;
+
+        assertThat(Wire.drain(buffer).endsWith(ByteString.fromHex("2a"))).isTrue();
+    }
+
+    @Test
+    void shouldCountSmallUnknownFieldsAsCopiedBesideLargeOne() {
+        List<ByteString> values = new ArrayList<>(Collections.nCopies(100, data(1_000)));
+        values.add(data(1 << 20));
+        Message message = Message.newBuilder()
+                .addEntries(Entry.newBuilder().setUnknownFields(unknown(values)))
+                .build();
+
+        assertThat(FrameBuffer.copiedBesideOriginal(message)).isEqualTo(message.getSerializedSize() - (1 << 20));
+    }
+
     @Test
     void shouldCopyLargeRopeWhenSegmentsAreSmall() {
         ByteString data = ByteString.EMPTY;
@@ -185,13 +210,13 @@ class FrameBufferTest {
     }
 
     private static UnknownFieldSet unknown(int size) {
-        return UnknownFieldSet.newBuilder()
-                .addField(
-                        77,
-                        UnknownFieldSet.Field.newBuilder()
-                                .addLengthDelimited(data(size))
-                                .build())
-                .build();
+        return unknown(List.of(data(size)));
+    }
+
+    private static UnknownFieldSet unknown(List<ByteString> values) {
+        UnknownFieldSet.Field.Builder field = UnknownFieldSet.Field.newBuilder();
+        values.forEach(field::addLengthDelimited);
+        return UnknownFieldSet.newBuilder().addField(77, field.build()).build();
     }
 
     static ByteString data(int size) {
