@@ -6,6 +6,8 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.UnknownFieldSet;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -20,8 +22,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes messages as {@linkplain MessageJson JSON} incrementally, so that memory use does not depend on message size.
- * The caller appends parts, and {@link #next} encodes them on demand. Not thread-safe.
+ * Encodes messages as {@linkplain MessageJson JSON} incrementally, so that their data is never copied whole. The caller
+ * appends parts, and {@link #next} encodes them on demand. Not thread-safe.
  */
 public final class MessageJsonEncoder {
     /**
@@ -39,6 +41,19 @@ public final class MessageJsonEncoder {
     private final Deque<Object> pending = new ArrayDeque<>();
 
     private char lastChar = '{';
+
+    /**
+     * Returns an upper bound for the memory that encoding a message needs beside the message itself. Unknown fields are
+     * serialized whole, so the bound is the size of everything but the data.
+     */
+    public static long copiedBytes(Message message) {
+        long data = (long) message.getContext().size()
+                + message.getSnapshot().getData().size();
+        for (Entry entry : message.getEntriesList()) {
+            data += entry.getData().size();
+        }
+        return message.getSerializedSize() - data;
+    }
 
     /** Appends ASCII text. A leading comma is omitted at the start of an object or array. */
     public MessageJsonEncoder text(String text) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.memory.MemoryBudget;
@@ -55,6 +56,21 @@ class TapQueueTest {
 
         assertThat(budget.usedBytes()).isBetween(3L * MIB, 4L * MIB);
         assertThat(drain()).hasSize(2).endsWith("{\"missed\":2}");
+    }
+
+    @Test
+    void shouldChargeForTheEncodersCopyOfUnknownFields() {
+        UnknownFieldSet unknown = UnknownFieldSet.newBuilder()
+                .mergeLengthDelimitedField(6, ByteString.copyFrom(new byte[MIB]))
+                .build();
+
+        queue.add(RoutedMessage.of(Message.newBuilder()
+                .addEntries(Entry.newBuilder().setUnknownFields(unknown))
+                .build()));
+
+        assertThat(budget.usedBytes()).isBetween(2L * MIB, 2L * MIB + 4096);
+        assertThat(drain()).hasSize(1);
+        assertThat(budget.usedBytes()).isZero();
     }
 
     @Test
