@@ -231,7 +231,9 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
         int available = Math.min(remaining(), length - collected);
         int needed = collected + available;
         if (needed > body.length) {
-            int capacity = (int) Math.min(length, Math.max(largestBody, 2L * needed));
+            long wanted = Math.max(largestBody, 2L * needed);
+            // The old array is not reserved while it is being copied, so it must not be nearly as large as the body.
+            int capacity = wanted >= length ? length : (int) Math.min(wanted, length / 2);
             if (!reserve(decodedBytes + capacity, out)) {
                 return false;
             }

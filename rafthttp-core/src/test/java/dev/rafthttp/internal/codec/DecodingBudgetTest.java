@@ -93,6 +93,25 @@ class DecodingBudgetTest {
         assertThat(denying.allowsLongSteps).isTrue();
     }
 
+    /** While the buffer grows, the old one is live but not reserved. */
+    @ParameterizedTest
+    @ValueSource(ints = {MIB, 3 * MIB, 4 * MIB + 1, 5 * MIB, 7 * MIB})
+    void shouldGrowBufferToFullSizeFromAtMostHalf(int size) {
+        ByteString body = Message.newBuilder()
+                .setType(MessageType.MsgProp)
+                .setContext(ByteString.copyFrom(new byte[size]))
+                .build()
+                .toByteString();
+        ByteBuffer input = frame(body);
+        FrameDecoder decoder = new MessageDecoder(LIMITS);
+        DenyingSink denying = new DenyingSink();
+
+        while (sink.messages().isEmpty()) {
+            decoder.decode(input.limit(Math.min(input.capacity(), input.position() + 16_384)), denying);
+            assertThat(denying.reserved).matches(bytes -> bytes <= body.size() / 2 || bytes >= body.size());
+        }
+    }
+
     /** A sink that denies each resource request the first time and grants it when it is retried. */
     private final class DenyingSink implements FrameDecoder.FrameSink {
         private long reserved;
