@@ -45,6 +45,11 @@ import org.jspecify.annotations.Nullable;
  * terminates exactly once.
  */
 final class PushStream implements DialedStream, StreamSink {
+    /**
+     * Jetty's connection keeps its last buffer after the write has ended or failed, when the memory budget no longer
+     * counts it. Pieces of a larger array are therefore copied. Entries within etcd's default limit are not.
+     */
+    private static final int MAX_RETAINED_BYTES = 2 << 20;
 
     private final ClusterId cluster;
     private final Peer peer;
@@ -245,8 +250,10 @@ final class PushStream implements DialedStream, StreamSink {
 
     @Override
     public void write(ByteBuffer buffer, WriteCompletion completion) {
-        body.write(
-                false, buffer, Callback.from(InvocationType.NON_BLOCKING, completion::succeeded, completion::failed));
+        ByteBuffer piece = buffer.capacity() <= MAX_RETAINED_BYTES
+                ? buffer
+                : ByteBuffer.allocate(buffer.remaining()).put(buffer).flip();
+        body.write(false, piece, Callback.from(InvocationType.NON_BLOCKING, completion::succeeded, completion::failed));
     }
 
     @Override

@@ -3,10 +3,14 @@ package dev.rafthttp.internal.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.UnsafeByteOperations;
+import dev.rafthttp.Lane;
+import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.protocol.Protocol;
 import java.lang.ref.Reference;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.http.HttpStatus;
@@ -25,15 +29,39 @@ class RequestBodiesIT {
             http.setIdleTimeout(0);
             http.start();
 
-            Reference<byte[]> body = post(http, peer);
-
-            await("garbage collection of the body").until(() -> {
-                System.gc();
-                return body.refersTo(null);
-            });
+            awaitCollection(post(http, peer));
         } finally {
             http.stop();
         }
+    }
+
+    @Test
+    void shouldNotRetainLargeMessageInIdleStream() throws Exception {
+        TestConfig withoutHeartbeats = Transports.config().linkHeartbeatInterval(Duration.ofHours(1));
+        try (ScriptedPeer peer = ScriptedPeer.accepting();
+                SendingTransport transport = Transports.started(withoutHeartbeats, new Reports(), peer.url())) {
+            ScriptedStream stream = peer.awaitStream(Lane.MESSAGE);
+
+            Reference<byte[]> data = sendEndingInData(transport);
+
+            await("the write").until(() -> stream.bytes().length > 2 << 20);
+            awaitCollection(data);
+        }
+    }
+
+    private static Reference<byte[]> sendEndingInData(SendingTransport transport) {
+        byte[] data = new byte[3 << 20];
+        transport.send(Transports.heartbeat(1).toBuilder()
+                .setContext(UnsafeByteOperations.unsafeWrap(data))
+                .build());
+        return new WeakReference<>(data);
+    }
+
+    private static void awaitCollection(Reference<byte[]> array) {
+        await("garbage collection").until(() -> {
+            System.gc();
+            return array.refersTo(null);
+        });
     }
 
     private static Reference<byte[]> post(HttpClient http, ScriptedPeer peer) throws Exception {
