@@ -105,9 +105,9 @@ public final class FrameBuffer {
     private final ByteOutput dataOutput = new DataOutput();
 
     /**
-     * Returns the number of bytes that are held in memory twice while a message is being written. Small values are
-     * copied into the buffer, but their originals may not be freed: one large value that is referenced rather than
-     * copied can keep the whole source array reachable.
+     * Returns the number of bytes of entries that are held in memory twice while a message is being written. Small
+     * values are copied into the buffer, but their originals may not be freed: one large value that is referenced
+     * rather than copied can keep the whole source array reachable.
      */
     public static long copiedBesideOriginal(Message message) {
         if (message.getSerializedSize() <= ARRAY_BYTES) {
@@ -125,7 +125,8 @@ public final class FrameBuffer {
     }
 
     private static long referencedBytes(ByteString value) {
-        return value.size() < REFERENCE_BYTES ? 0 : value.size();
+        // Protobuf fills its own buffer first, and only the rest of a value can be referenced.
+        return value.size() < REFERENCE_BYTES + MESSAGE_BYTES ? 0 : value.size();
     }
 
     private static long referencedBytes(UnknownFieldSet fields) {

@@ -123,9 +123,10 @@ class FrameBufferTest {
         assertThat(Wire.drain(buffer).endsWith(ByteString.fromHex("2a"))).isTrue();
     }
 
-    @Test
-    void shouldCountSmallUnknownFieldsAsCopiedBesideLargeOne() {
-        List<ByteString> values = new ArrayList<>(Collections.nCopies(100, data(1_000)));
+    @ParameterizedTest
+    @ValueSource(ints = {1_000, FrameBuffer.REFERENCE_BYTES})
+    void shouldCountSmallUnknownFieldsAsCopiedBesideLargeOne(int size) {
+        List<ByteString> values = new ArrayList<>(Collections.nCopies(100, data(size)));
         values.add(data(1 << 20));
         Message message = Message.newBuilder()
                 .addEntries(Entry.newBuilder().setUnknownFields(unknown(values)))
