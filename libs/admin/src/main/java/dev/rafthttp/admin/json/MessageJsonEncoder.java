@@ -43,8 +43,8 @@ public final class MessageJsonEncoder {
     private char lastChar = '{';
 
     /**
-     * Returns an upper bound for the memory that encoding a message needs beside the message itself. Unknown fields are
-     * serialized whole, so the bound is the size of everything but the data.
+     * Returns an upper bound for the bytes that the encoder copies at once. It serializes unknown fields whole, so the
+     * bound is the size of everything but the data.
      */
     public static long copiedBytes(Message message) {
         long data = (long) message.getContext().size()

@@ -57,4 +57,9 @@ enum TapLine {
     abstract Pieces of(Instant time, RoutedMessage routed);
 
     abstract String missed(long messages);
+
+    /** Returns how much of the message may be copied while its line is being written. */
+    long copiedBytes(RoutedMessage routed) {
+        return this == JSON ? MessageJsonEncoder.copiedBytes(routed.message()) : 0;
+    }
 }

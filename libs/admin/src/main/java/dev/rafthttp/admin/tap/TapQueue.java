@@ -2,7 +2,6 @@ package dev.rafthttp.admin.tap;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.admin.http.PagedResponse;
-import dev.rafthttp.admin.json.MessageJsonEncoder;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.MessageSize;
@@ -83,7 +82,7 @@ final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
         if (!filter.matches(message)) {
             return;
         }
-        long bytes = MessageSize.heapBytes(message.message()) + MessageJsonEncoder.copiedBytes(message.message());
+        long bytes = MessageSize.heapBytes(message.message()) + format.copiedBytes(message);
         synchronized (this) {
             if (isEnded) {
                 return;
