@@ -46,8 +46,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class PushStream implements DialedStream, StreamSink {
     /**
-     * Jetty's connection keeps its last buffer after the write has ended or failed, when the memory budget no longer
-     * counts it. Pieces of a larger array are therefore copied. Entries within etcd's default limit are not.
+     * Jetty's connection keeps its last buffer after the write has ended or failed, outside the memory budget. Pieces
+     * of an array above this size are therefore copied. The size exceeds etcd's default request limit of 1.5 MiB.
      */
     private static final int MAX_RETAINED_BYTES = 2 << 20;
 

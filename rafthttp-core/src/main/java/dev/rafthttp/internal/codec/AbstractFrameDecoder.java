@@ -232,7 +232,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
         int needed = collected + available;
         if (needed > body.length) {
             long wanted = Math.max(largestBody, 2L * needed);
-            // The old array is not reserved while it is being copied, so it must not be nearly as large as the body.
+            // The old array is not reserved while it is being copied, so limit it to half of the body.
             int capacity = wanted >= length ? length : (int) Math.min(wanted, length / 2);
             if (!reserve(decodedBytes + capacity, out)) {
                 return false;
