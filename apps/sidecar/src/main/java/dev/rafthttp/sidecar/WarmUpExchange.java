@@ -58,8 +58,8 @@ public final class WarmUpExchange implements AutoCloseable {
     /** The sidecar parses small and larger messages differently. */
     private static final List<Integer> ENTRY_BYTES = List.of(4, 400);
 
-    /** A sidecar pings its node every second, so this limits the wait for a message to a few seconds. */
-    private static final int MAX_PINGS = 5;
+    /** A sidecar pings its node every second, so one message may take as long as the command allows the warm-up. */
+    private static final int MAX_PINGS = 15;
 
     private final SecureRandom random = new SecureRandom();
     private final ClusterId cluster = new ClusterId(randomId());
