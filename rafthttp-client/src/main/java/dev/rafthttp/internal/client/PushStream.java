@@ -79,6 +79,9 @@ final class PushStream implements DialedStream, StreamSink {
      */
     private @Nullable AcknowledgementReader acknowledgements;
 
+    /** Reused for consecutive pieces of a large array. Accessed only by writes, which never overlap. */
+    private @Nullable ByteBuffer copy;
+
     PushStream(
             PeerEnvironment environment,
             HttpClient http,
@@ -250,10 +253,19 @@ final class PushStream implements DialedStream, StreamSink {
 
     @Override
     public void write(ByteBuffer buffer, WriteCompletion completion) {
-        ByteBuffer piece = buffer.capacity() <= MAX_RETAINED_BYTES
-                ? buffer
-                : ByteBuffer.allocate(buffer.remaining()).put(buffer).flip();
+        ByteBuffer piece = retainable(buffer);
         body.write(false, piece, Callback.from(InvocationType.NON_BLOCKING, completion::succeeded, completion::failed));
+    }
+
+    private ByteBuffer retainable(ByteBuffer piece) {
+        if (piece.capacity() <= MAX_RETAINED_BYTES) {
+            copy = null;
+            return piece;
+        }
+        if (copy == null || copy.capacity() < piece.remaining()) {
+            copy = ByteBuffer.allocate(piece.remaining());
+        }
+        return copy.clear().put(piece).flip();
     }
 
     @Override
