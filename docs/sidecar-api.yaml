@@ -318,7 +318,7 @@ components:
         rafthttp:
           type: string
           description: The version of the sidecar, as `rafthttp version` prints it.
-          examples: ["0.1.0"]
+          examples: ["0.2.0"]
     Id:
       type: string
       description: Lowercase hexadecimal without leading zeros, and not 0.

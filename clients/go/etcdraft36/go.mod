@@ -4,7 +4,7 @@ go 1.23
 
 require (
 	go.etcd.io/raft/v3 v3.6.0
-	rafthttp.dev/sidecar v0.1.0
+	rafthttp.dev/sidecar v0.2.0
 )
 
 require (
