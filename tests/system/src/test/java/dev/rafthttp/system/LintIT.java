@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs .ci/lint in a repository whose baseline has a finding for every linter. */
+/** Runs .ci/lint in a repository whose first commit has a finding for every linter. */
 class LintIT {
     private static final String PYTHON = "import os\n\n\ndef f(x):\n    return x\n";
     private static final String GO = "package p\n\nimport \"fmt\"\n\nfunc  %s() { fmt.Printf(\"%%d\", \"text\") }\n";
@@ -25,7 +25,7 @@ class LintIT {
     private Path repository;
 
     @BeforeEach
-    void commitBaseline() throws IOException {
+    void commitOlderFiles() throws IOException {
         write(Map.of(
                 ".gitignore",
                 "target/\nCargo.lock\n",
@@ -48,7 +48,7 @@ class LintIT {
                 Files.createDirectory(repository.resolve(".ci")).resolve("lint"));
         git("init");
         commit();
-        write(Map.of(".ci/baseline", git("rev-parse HEAD")));
+        write(Map.of(".ci/linters/since", git("rev-parse HEAD")));
     }
 
     @Test
