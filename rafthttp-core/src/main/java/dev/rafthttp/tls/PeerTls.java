@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  *         .build();
  * }</pre>
  *
- * <p>Server certificates are always verified. As in etcd, a member with a certificate and a trusted CA file also
- * requires client certificates, unless you call {@link Builder#allowUnauthenticatedClients}.
+ * <p>Server certificates are always verified. A listener needs a trusted CA file, and then requires client certificates,
+ * unless you call {@link Builder#allowUnauthenticatedClients}.
  *
  * <p>Files are reloaded when they change, and may be as large as a sixteenth of the heap. CRLs are limited to 1/128 of
  * the heap, measured in DER.
@@ -114,6 +114,11 @@ public final class PeerTls {
      */
     public boolean clientCertAuth() {
         return certificate.isPresent() && trustedCaFile.isPresent() && !allowsUnauthenticatedClients;
+    }
+
+    /** Returns whether {@link Builder#allowUnauthenticatedClients} was called. */
+    public boolean allowsUnauthenticatedClients() {
+        return allowsUnauthenticatedClients;
     }
 
     /** Returns the restriction on client and server certificates. */
@@ -227,9 +232,9 @@ public final class PeerTls {
         }
 
         /**
-         * Accepts clients without a certificate although there is a {@linkplain #trustedCa trusted CA file}, which then
-         * verifies only the peers that this member dials. <b>Anyone who can reach the port can then act as a
-         * member.</b> etcd has no such setting.
+         * Accepts clients without a certificate. <b>Anyone who can reach the port can then act as a member.</b> A
+         * listener without a {@linkplain #trustedCa trusted CA file} requires this. With one, the file verifies only
+         * the peers that this member dials. etcd has no such setting.
          */
         public Builder allowUnauthenticatedClients() {
             allowsUnauthenticatedClients = true;

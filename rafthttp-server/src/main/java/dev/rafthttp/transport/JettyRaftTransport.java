@@ -403,7 +403,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * dialed. The files are reloaded when they change. By default, the transport listens without TLS and verifies
          * {@code https} peers against the JVM's trust store.
          *
-         * @throws IllegalArgumentException if a file is unreadable or invalid
+         * @throws IllegalArgumentException if a file is unreadable or invalid, or if there is no trusted CA file and
+         *     {@link PeerTls.Builder#allowUnauthenticatedClients} was not called
          */
         public Builder tls(PeerTls files) {
             check(
@@ -414,6 +415,10 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
                     files.clientCertAuth() || !restrictsCertificates(files),
                     "a CRL or member binding requires client certificate authentication; set a trusted CA file,"
                             + " and do not allow unauthenticated clients");
+            check(
+                    files.clientCertAuth() || files.allowsUnauthenticatedClients(),
+                    "cannot authenticate clients without a trusted CA file, so anyone could act as a member; call"
+                            + " PeerTls.Builder.trustedCa(), or allowUnauthenticatedClients() to accept that");
             tlsFiles = readable(files);
             listensWithTls = true;
             return this;

@@ -1,5 +1,6 @@
 package dev.rafthttp.transport;
 
+import dev.rafthttp.fixture.TestCa;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -165,12 +166,25 @@ class BuilderTest {
     }
 
     @Test
+    void shouldRequireChoiceWhenTlsListenerHasNoTrustedCa(@TempDir Path directory) throws IOException {
+        PeerTls issued = new TestCa("ca").mutual(directory, "a", "127.0.0.1");
+        PeerTls noCa = PeerTls.builder().certificate(TestCa.certFile(issued), TestCa.keyFile(issued)).build();
+        PeerTls open = noCa.toBuilder().allowUnauthenticatedClients().build();
+
+        assertThatThrownBy(() -> build(builder -> builder.tls(noCa)))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContainingAll("trustedCa()", "allowUnauthenticatedClients()");
+        assertThat(build(builder -> builder.tls(open)).tls()).contains(open);
+        assertThat(build(builder -> builder.dialTls(noCa)).tls()).contains(noCa);
+    }
+
+    @Test
     void shouldReportEveryInvalidTlsFile(@TempDir Path directory) throws IOException {
         Path absent = directory.resolve("absent.pem");
         Path empty = Files.createFile(directory.resolve("key.pem"));
 
         assertThatThrownBy(() -> build(builder ->
-                        builder.tls(PeerTls.builder().certificate(absent, empty).build())))
+                        builder.tls(PeerTls.builder().certificate(absent, empty).allowUnauthenticatedClients().build())))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("certificate file " + absent + " does not exist; expected a PEM file")
                 .hasMessageContaining("key file " + empty + " is not in PEM format: ");

@@ -148,7 +148,8 @@ public class ApiOptions {
         }
         PeerTls tls = PeerTls.builder().certificate(certFile, keyFile).build();
         try {
-            TransportOptions.scratchBuilder().tls(tls);
+            // This only loads the files. tls() would apply the rules for a peer listener.
+            TransportOptions.scratchBuilder().dialTls(tls);
         } catch (TlsFileException e) {
             throw OptionException.rejected(e.file().equals(certFile) ? CERT_FILE : KEY_FILE, e);
         }

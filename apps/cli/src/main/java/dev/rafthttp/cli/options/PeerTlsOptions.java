@@ -76,9 +76,9 @@ public final class PeerTlsOptions {
             arity = "0..1",
             fallbackValue = "true",
             description =
-                    "Accept clients without a certificate despite --peer-trusted-ca-file, which then verifies only"
-                            + " the peers that are dialed. An http listener with a certificate and a trusted CA requires this."
-                            + " Anyone who reaches the port can act as a member.")
+                    "Accept clients without a certificate, so that anyone who reaches the port can act as a member."
+                            + " Required by an https listener without --peer-trusted-ca-file, and by an http listener"
+                            + " with a certificate and that file.")
     private boolean allowUnauthenticated;
 
     @Option(
@@ -140,7 +140,7 @@ public final class PeerTlsOptions {
             return Optional.empty();
         }
         PeerTls.Builder builder = files().minVersion(minVersion);
-        if (trustedCaFile != null && certFile != null && allowUnauthenticated) {
+        if (certFile != null && allowUnauthenticated) {
             builder.allowUnauthenticatedClients();
         }
         restrict(builder, names);
@@ -221,6 +221,12 @@ public final class PeerTlsOptions {
         requiresAuthentication.accept(ALLOWED_HOSTNAME, allowedHostnames != null);
         requiresAuthentication.accept(MEMBER_NAME, memberNames != null);
         requiresAuthentication.accept(CRL_FILE, crlFile != null && listensWithTls);
+        if (listensWithTls && trustedCaFile == null && !allowUnauthenticated) {
+            throw OptionException.missing(
+                    TRUSTED_CA_FILE,
+                    "without it, anyone who reaches the https peer port can act as a member; specify the cluster's CA,"
+                            + " or set " + ALLOW_UNAUTHENTICATED + " to accept clients without a certificate");
+        }
     }
 
     /** Throws {@link OptionException} if any URL does not use the given scheme. */

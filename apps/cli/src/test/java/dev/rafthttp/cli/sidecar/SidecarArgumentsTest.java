@@ -170,6 +170,13 @@ class SidecarArgumentsTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"", "--peer-client-cert-auth=false", "--peer-allow-unauthenticated-clients=false"})
+    void shouldNameBothRemediesWhenTlsListenerHasNoCa(String option) {
+        assertThat(error("$LAB_TLS $CERT " + option))
+                .contains("missing --peer-trusted-ca-file", "set --peer-allow-unauthenticated-clients");
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"$CERT $CA", "$MUTUAL", "$MUTUAL $OPEN_API=false"})
     void shouldNameAllRemediesWhenPeersAreAuthenticatedButApiIsNot(String tls) {
         assertThat(error("$LAB_TLS " + tls))
@@ -181,7 +188,8 @@ class SidecarArgumentsTest {
     @ValueSource(
             strings = {
                 "$LAB_TLS $MUTUAL $OPEN_API",
-                "$LAB_TLS $CERT",
+                "$LAB_TLS $CERT --peer-allow-unauthenticated-clients",
+                "$LAB_TLS $CERT --listen-peer-urls=http://127.0.0.1:1",
                 "$LAB_TLS $CERT $CA --peer-allow-unauthenticated-clients",
                 "$LAB_TLS $CERT $CA --peer-allow-unauthenticated-clients --listen-peer-urls=http://127.0.0.1:1",
                 "$LAB $OPEN_API"
