@@ -24,6 +24,7 @@ public class ApiOptions {
     private static final String SOCKET_MODE = "--node-socket-mode";
     private static final String TOKEN_FILE = "--node-token-file";
     private static final String ALLOW_UNAUTHENTICATED = "--node-allow-unauthenticated-clients";
+    private static final String ALLOW_PLAINTEXT = "--node-allow-plaintext";
     private static final String CERT_FILE = "--node-cert-file";
     private static final String KEY_FILE = "--node-key-file";
 
@@ -56,6 +57,14 @@ public class ApiOptions {
             description = "Serve the API on loopback without a token although the peers use mutual TLS. Every user of"
                     + " the host can then read entries and act as a member.")
     private boolean allowUnauthenticated;
+
+    @Option(
+            names = ALLOW_PLAINTEXT,
+            arity = "0..1",
+            fallbackValue = "true",
+            description = "Serve the API over http beyond loopback although the peers use mutual TLS. Use this if"
+                    + " something else encrypts that traffic, such as a service mesh.")
+    private boolean allowPlaintext;
 
     @Option(names = CERT_FILE, paramLabel = "FILE", description = "Path to the API server's TLS certificate (PEM).")
     private @Nullable Path certFile;
@@ -103,13 +112,21 @@ public class ApiOptions {
                 List.copyOf(metricsUrls));
     }
 
-    /** Rejects an API that would give every local user what mutual TLS withholds from the network. */
-    public final void checkAuthentication(Optional<PeerTls> peerTls) {
+    /** Rejects an API that would disclose what mutual TLS protects, to local users or on the network. */
+    public final void checkProtection(Optional<PeerTls> peerTls) {
         URI url = Objects.requireNonNull(listen);
-        if (peerTls.filter(PeerTls::clientCertAuth).isPresent()
-                && !isUnix(url)
-                && token == null
-                && !allowUnauthenticated) {
+        if (peerTls.filter(PeerTls::clientCertAuth).isEmpty() || isUnix(url)) {
+            return;
+        }
+        if (!isLoopback(url) && url.getScheme().equals("http") && !allowPlaintext) {
+            throw OptionException.because(
+                    LISTEN_NODE,
+                    url,
+                    "the peers use mutual TLS, but the token and the entries would cross the network unencrypted; use"
+                            + " https with " + CERT_FILE + " and " + KEY_FILE + ", or set " + ALLOW_PLAINTEXT
+                            + " if something else encrypts this traffic, such as a service mesh");
+        }
+        if (token == null && !allowUnauthenticated) {
             throw OptionException.because(
                     LISTEN_NODE,
                     url,

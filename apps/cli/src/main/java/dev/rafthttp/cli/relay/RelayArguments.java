@@ -195,7 +195,7 @@ final class RelayArguments {
         checkAddresses(listeners);
         boolean listensPlain = listenUrls().values().stream().allMatch(PeerTlsOptions::arePlain);
         Optional<PeerTls> tls = tls(listensPlain);
-        api.checkAuthentication(tls);
+        api.checkProtection(tls);
         Optional<URI> proxy = transport.forwardProxy();
         TransportSettings settings = transport.settings();
         PeerPaths paths = paths();

@@ -256,7 +256,7 @@ public final class SidecarArguments {
                 "--peer-dialect etcd",
                 cluster.dialect() == Dialect.ETCD);
         Optional<PeerTls> tls = tls(cluster);
-        node.checkAuthentication(tls);
+        node.checkProtection(tls);
         parsedTls = tls;
         Optional<URI> proxy = transport.forwardProxy();
         boolean listensPlain = PeerTlsOptions.arePlain(cluster.self().listen());

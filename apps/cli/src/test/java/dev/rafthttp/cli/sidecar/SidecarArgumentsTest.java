@@ -206,6 +206,19 @@ class SidecarArgumentsTest {
                 .hasScheme("unix");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"0.0.0.0", "[::]", "192.0.2.1"})
+    void shouldRequireHttpsOrWaiverWhenApiOfMutualTlsIsBeyondLoopback(String host) {
+        String plain = " $TOKEN --listen-node=http://" + host + ":2381";
+        String secure = plain.replace("http:", "https:") + " --node-cert-file=" + certFile(files) + " --node-key-file="
+                + keyFile(files);
+
+        assertThat(error("$LAB_TLS $MUTUAL" + plain)).contains(host, "use https", "set --node-allow-plaintext");
+        assertThat(parse("$LAB_TLS $MUTUAL --node-allow-plaintext" + plain).api().tls()).isEmpty();
+        assertThat(parse("$LAB_TLS $MUTUAL --listen-metrics-urls=http://0.0.0.0:1" + secure).api().tls()).isPresent();
+        assertThat(parse("$LAB" + plain).api().tls()).isEmpty();
+    }
+
     @Test
     void shouldServeMetricsPortOnlyWhenConfigured() {
         assertThat(parse("$LAB").api().metricsUrls()).isEmpty();
