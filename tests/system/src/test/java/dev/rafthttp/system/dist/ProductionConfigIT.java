@@ -1,5 +1,6 @@
 package dev.rafthttp.system.dist;
 
+import dev.rafthttp.testkit.Command;
 import static dev.rafthttp.fixture.TestCa.certFile;
 import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ProductionConfigIT {
     private static final String TOKEN = "a-token-that-only-the-node-has";
 
+    private final TestCa ca = new TestCa("ca");
     private final URI peerPort = FreeUrls.next();
     private final URI api = FreeUrls.next();
     private final URI metrics = FreeUrls.next();
@@ -51,13 +53,25 @@ class ProductionConfigIT {
             assertThat(sidecar.output().lines().filter(line -> line.contains(" WARN ")))
                     .as("warnings, which may concern only the absent peers and the request without a token")
                     .allMatch(line -> line.matches(".*(peer b|peer c|status 401).*"));
+            assertThat(probeAs("raft-b.example.com")).isZero();
+            assertThat(probeAs("billing.example.com")).isNotZero();
         }
+    }
+
+    /** Requests the peer port with a certificate from the cluster's CA, and returns curl's exit status. */
+    private int probeAs(String host) throws IOException {
+        PeerTls client = ca.mutual(directory, host, host);
+        return Command.of(
+                        "curl", "-sSf", "--cacert", client.trustedCaFile().orElseThrow(), "--cert", certFile(client),
+                        "--key", keyFile(client), "https://" + peerPort.getAuthority() + "/raft/probing")
+                .run()
+                .status();
     }
 
     /** Creates the files that the installation guide lists, and returns the configuration file. */
     private Path install(String yaml) throws IOException {
         Path etc = Files.createDirectory(directory.resolve("etc"));
-        PeerTls issued = new TestCa("ca").mutual(directory, "a", "127.0.0.1");
+        PeerTls issued = ca.mutual(directory, "a", "127.0.0.1");
         Files.copy(certFile(issued), etc.resolve("member.pem"));
         Files.copy(issued.trustedCaFile().orElseThrow(), etc.resolve("ca.pem"));
         for (Path secret : List.of(
@@ -72,6 +86,7 @@ class ProductionConfigIT {
                         .replace("raft-a.example.com:2380", peerPort.getAuthority())
                         .replace("raft-b.example.com:2380", FreeUrls.next().getAuthority())
                         .replace("raft-c.example.com:2380", FreeUrls.next().getAuthority())
+                        .replace("raft-a.example.com", "127.0.0.1")
                         .replace("//0.0.0.0:2380", "//" + peerPort.getAuthority())
                         .replace("http://127.0.0.1:2381", api.toString())
                         .replace("http://0.0.0.0:2382", metrics.toString()));
