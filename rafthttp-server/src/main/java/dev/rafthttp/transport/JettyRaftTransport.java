@@ -172,7 +172,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
      *
      * <p>In Jetty 12.1, a malformed request can corrupt the input of another connection. To prevent that, the
      * server's error handler is wrapped when its connectors start; its responses do not change. That is impossible on a
-     * connector that is already running, so a warning is logged instead.
+     * connector that is already running, or whose connection factory hides its {@code HttpConfiguration}, so a warning
+     * is logged instead.
      *
      * @param context a context at the root path. The server's idle timeout must exceed {@link Builder#streamTimeout},
      *     and filters on these paths must support asynchronous requests

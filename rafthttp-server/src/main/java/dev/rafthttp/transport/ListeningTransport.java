@@ -167,7 +167,8 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
                 () -> LOG.warn(
                         "cannot protect the application's server of member {}; it should admit only trusted clients,"
                                 + " because in Jetty 12.1 a malformed request can corrupt the input of another"
-                                + " connection. Call mountOn and set the error handler before the server starts",
+                                + " connection. Call mountOn and set the error handler before the server starts, and let"
+                                + " each connection factory expose its HttpConfiguration",
                         member));
         servlets.addRaftPathsTo(context);
         isMounted = true;

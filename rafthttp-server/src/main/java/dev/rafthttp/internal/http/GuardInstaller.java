@@ -26,7 +26,8 @@ public final class GuardInstaller implements LifeCycle.Listener, Container.Liste
     /**
      * Protects the server that runs a context, now or later.
      *
-     * @param onUnprotected called once if a connector was started too early, or the application replaces the guard
+     * @param onUnprotected called once if a connector was started too early or hides its HTTP configuration, or if the
+     *     application replaces the guard
      */
     public static void protectServerOf(Handler context, Runnable onUnprotected) {
         GuardInstaller installer = new GuardInstaller(onUnprotected);
@@ -45,6 +46,9 @@ public final class GuardInstaller implements LifeCycle.Listener, Container.Liste
     public void lifeCycleStarting(LifeCycle component) {
         if (component instanceof Connector connector) {
             MalformedRequestGuard.addTo(connector);
+            if (!MalformedRequestGuard.protects(connector)) {
+                reportUnprotected();
+            }
         } else if (component instanceof Handler context && !(component instanceof Server)) {
             watch(context.getServer());
         }

@@ -1,5 +1,13 @@
 package dev.rafthttp.internal.http;
 
+import dev.rafthttp.internal.concurrent.FatalErrors;
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import org.eclipse.jetty.server.handler.ErrorHandler;
+import org.eclipse.jetty.http.HttpVersion;
+import org.eclipse.jetty.util.component.Container;
+import org.eclipse.jetty.server.ConnectionFactory;
+import java.util.Collection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -24,6 +32,8 @@ import org.eclipse.jetty.util.component.LifeCycle;
  * would have done. {@code JettyBufferReleaseTest} reproduces the bug.
  */
 final class MalformedRequestGuard implements Request.Handler {
+    private static final Logger LOG = LoggerFactory.getLogger(MalformedRequestGuard.class);
+
     private static final String PARSED = MalformedRequestGuard.class.getName() + ".parsed";
 
     /**
@@ -61,15 +71,29 @@ final class MalformedRequestGuard implements Request.Handler {
         }
     }
 
+    /** Returns false too if a connection factory hides its configuration, so that its requests cannot be marked. */
     static boolean protects(Connector connector) {
         return connector.getServer().getErrorHandler() instanceof MalformedRequestGuard
+                && configurations(connector).findAny().isPresent()
+                && connector.getConnectionFactories().stream().noneMatch(MalformedRequestGuard::hidesHttp1)
                 && configurations(connector).allMatch(MalformedRequestGuard::marksRequests);
     }
 
     private static Stream<HttpConfiguration> configurations(Connector connector) {
-        return connector.getConnectionFactories().stream()
-                .filter(HttpConfiguration.ConnectionFactory.class::isInstance)
-                .map(factory -> ((HttpConfiguration.ConnectionFactory) factory).getHttpConfiguration());
+        return connector.getConnectionFactories().stream().flatMap(factory -> configurationsOf(factory).stream());
+    }
+
+    /** A factory that delegates, such as that of Dropwizard Metrics, usually has the other one as a bean. */
+    private static Collection<HttpConfiguration> configurationsOf(ConnectionFactory factory) {
+        if (factory instanceof HttpConfiguration.ConnectionFactory http) {
+            return List.of(http.getHttpConfiguration());
+        }
+        return factory instanceof Container beans ? beans.getContainedBeans(HttpConfiguration.class) : List.of();
+    }
+
+    private static boolean hidesHttp1(ConnectionFactory factory) {
+        return factory.getProtocols().stream().anyMatch(HttpVersion.HTTP_1_1::is)
+                && configurationsOf(factory).isEmpty();
     }
 
     private static boolean marksRequests(HttpConfiguration http) {
@@ -93,9 +117,20 @@ final class MalformedRequestGuard implements Request.Handler {
         Callback close = Callback.from(endPoint::close, endPoint::close);
         // Finish the response here, because the error handler may leave the last write to Jetty.
         Callback finish = Callback.from(() -> response.write(true, BufferUtil.EMPTY_BUFFER, close), close::failed);
-        if (!errors.handle(request, response, finish)) {
-            finish.succeeded();
+        try {
+            if (errors.handle(request, response, finish)) {
+                return true;
+            }
+        } catch (Throwable e) {
+            // Jetty would catch this and complete the exchange. Any client can cause it, so it is no warning.
+            FatalErrors.report(e);
+            LOG.debug("the error handler failed on a malformed request", e);
         }
+        // Send the empty page to which Jetty falls back.
+        if (!response.isCommitted()) {
+            response.getHeaders().put(ErrorHandler.ERROR_CACHE_CONTROL);
+        }
+        finish.succeeded();
         return true;
     }
 }

@@ -1,5 +1,10 @@
 package dev.rafthttp.internal.http;
 
+import org.eclipse.jetty.util.component.ContainerLifeCycle;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.server.Connector;
+import org.eclipse.jetty.server.ConnectionFactory;
+import java.util.function.UnaryOperator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -56,12 +61,43 @@ class GuardInstallerTest {
         log.close();
     }
 
+    /** Wraps a connection factory, as a metrics library does. */
+    private static final class Delegating extends ContainerLifeCycle implements ConnectionFactory {
+        private final ConnectionFactory http;
+
+        Delegating(ConnectionFactory http, boolean isBean) {
+            this.http = http;
+            if (isBean) {
+                addBean(http);
+            }
+        }
+
+        @Override
+        public String getProtocol() {
+            return http.getProtocol();
+        }
+
+        @Override
+        public List<String> getProtocols() {
+            return http.getProtocols();
+        }
+
+        @Override
+        public Connection newConnection(Connector connector, EndPoint endPoint) {
+            return http.newConnection(connector, endPoint);
+        }
+    }
+
     private ServerConnector addConnector() {
+        return addConnector(UnaryOperator.identity());
+    }
+
+    private ServerConnector addConnector(UnaryOperator<ConnectionFactory> wrapper) {
         HttpConfiguration http = new HttpConfiguration();
         http.setInputBufferSize(INPUT_BUFFER_BYTES);
         http.setSendDateHeader(false);
         ServerConnector connector =
-                new ServerConnector(server, new QueuedThreadPool(), null, null, 1, 1, new HttpConnectionFactory(http));
+                new ServerConnector(server, new QueuedThreadPool(), null, null, 1, 1, wrapper.apply(new HttpConnectionFactory(http)));
         connector.setHost("127.0.0.1");
         server.addConnector(connector);
         return connector;
@@ -103,6 +139,38 @@ class GuardInstallerTest {
         connector.start();
 
         assertKeepsBuffer(connector);
+    }
+
+    @Test
+    void shouldProtectConnectorWhenDelegateOfItsFactoryIsBean() throws Exception {
+        ServerConnector connector = addConnector(http -> new Delegating(http, true));
+        mountAndStart();
+
+        assertProtected(connector);
+    }
+
+    @Test
+    void shouldWarnWhenFactoryHidesItsConfiguration() throws Exception {
+        addConnector();
+        addConnector(http -> new Delegating(http, false));
+        mountAndStart();
+
+        assertThat(bugWarnings()).hasSize(1);
+    }
+
+    @Test
+    void shouldProtectConnectorAndKeepResponseWhenErrorHandlerThrows() throws Exception {
+        ServerConnector connector = addConnector();
+        server.setErrorHandler((request, response, callback) -> {
+            throw new IOException("no error page");
+        });
+        server.start();
+        String before = exchange(connector, MALFORMED);
+        server.stop();
+        mountAndStart();
+
+        assertProtected(connector);
+        assertThat(exchange(connector, MALFORMED)).isEqualTo(before);
     }
 
     @Test
