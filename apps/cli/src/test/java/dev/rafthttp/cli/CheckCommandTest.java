@@ -113,10 +113,23 @@ class CheckCommandTest {
         String line = LINE.formatted("MsgHeartbeat", 1);
         Path trace = Files.writeString(directory.resolve("gaps"), line + "{\"missed\":7}\n" + line.substring(0, 40));
 
-        assertThat(run("check", trace.toString())).isZero();
+        assertThat(run("check", trace.toString())).isEqualTo(4);
 
         assertThat(out.toString(StandardCharsets.UTF_8)).startsWith("messages checked: 1,");
-        assertThat(err.toString(StandardCharsets.UTF_8)).contains("line 2: tap missed 7", "line 3 is truncated");
+        assertThat(err.toString(StandardCharsets.UTF_8))
+                .contains("line 2: tap missed 7", "line 3 is truncated", "inconclusive");
+    }
+
+    @Test
+    void shouldBeInconclusiveAfterMissedMessagesUnlessAnyFileShowsViolation() throws IOException {
+        String line = LINE.formatted("MsgHeartbeat", 1);
+        Path gap = Files.writeString(directory.resolve("gap"), line + "{\"missed\":7}\n");
+        Path unfinished = Files.writeString(directory.resolve("unfinished"), line + line.substring(0, 40));
+        Path rival = Files.writeString(directory.resolve("rival"), LINE.formatted("MsgHeartbeat", 2));
+
+        assertThat(run("check", unfinished.toString())).isZero();
+        assertThat(run("check", gap.toString(), unfinished.toString())).isEqualTo(4);
+        assertThat(run("check", gap.toString(), rival.toString())).isEqualTo(3);
     }
 
     @ParameterizedTest

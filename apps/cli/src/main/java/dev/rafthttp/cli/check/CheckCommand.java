@@ -39,7 +39,7 @@ import picocli.CommandLine.Parameters;
             "1:A file is unreadable or is not a valid trace, or the diagram cannot be written",
             Commands.EXIT_2,
             "3:A safety property was violated",
-            "4:The trace contains no messages that can be checked, or an incomplete history"
+            "4:The trace contains no messages that can be checked, or is incomplete"
         })
 @Examples("""
         rafthttp check trace.jsonl
@@ -116,7 +116,7 @@ public final class CheckCommand implements Callable<Integer> {
         for (String file : files) {
             HistoryReplay history = new HistoryReplay();
             try (InputStream trace = file.equals("-") ? in : new FileInputStream(file)) {
-                TraceReader.read(
+                isIncomplete |= TraceReader.read(
                         trace,
                         record -> onRecord(record, checker, history, diagram),
                         gap -> err.println("rafthttp check: " + file + ": " + gap));
@@ -181,6 +181,10 @@ public final class CheckCommand implements Callable<Integer> {
         if (violations > 0) {
             return EXIT_VIOLATION;
         }
-        return isIncomplete ? EXIT_INCONCLUSIVE : 0;
+        if (isIncomplete) {
+            err.println("rafthttp check: the result is inconclusive, because the missing part could show a violation");
+            return EXIT_INCONCLUSIVE;
+        }
+        return 0;
     }
 }

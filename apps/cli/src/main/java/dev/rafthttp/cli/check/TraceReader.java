@@ -49,13 +49,15 @@ final class TraceReader {
      *
      * @param records receives each record
      * @param gaps receives a description of each gap in the trace
+     * @return whether tap missed any message
      * @throws IOException if the trace cannot be read or contains an invalid line
      */
-    static void read(InputStream trace, Consumer<TraceRecord> records, Consumer<String> gaps) throws IOException {
+    static boolean read(InputStream trace, Consumer<TraceRecord> records, Consumer<String> gaps) throws IOException {
         BoundedLines input = new BoundedLines(trace);
         // ISO 8859-1 keeps the bytes. Each line is decoded separately, so that an error has the right line number.
         BufferedReader lines = new BufferedReader(new InputStreamReader(input, StandardCharsets.ISO_8859_1));
         long number = 0;
+        boolean hasMissed = false;
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {
             number++;
             if (line.isBlank()) {
@@ -67,7 +69,7 @@ final class TraceReader {
             } catch (IllegalArgumentException e) {
                 if (isUnfinishedObject(line) && lines.read() < 0 && !input.endsWithNewline()) {
                     gaps.accept("line " + number + " is truncated; ignoring it");
-                    return;
+                    break;
                 }
                 throw new IOException("line " + number + ": " + e.getMessage() + "; " + EXPECTED, e);
             }
@@ -75,8 +77,9 @@ final class TraceReader {
                 if (!(json instanceof JsonObject object)) {
                     throw new IllegalArgumentException("not a JSON object; " + EXPECTED);
                 } else if (object.has("missed")) {
-                    gaps.accept(
-                            "line " + number + ": tap missed " + LogText.count(number(object, "missed"), "message"));
+                    long missed = number(object, "missed");
+                    hasMissed |= missed != 0;
+                    gaps.accept("line " + number + ": tap missed " + LogText.count(missed, "message"));
                 } else {
                     records.accept(record(object));
                 }
@@ -84,6 +87,7 @@ final class TraceReader {
                 throw new IOException("line " + number + ": " + e.getMessage(), e);
             }
         }
+        return hasMissed;
     }
 
     /** Text after a whole record is no truncation: the line could hold the evidence of a violation. */
