@@ -640,7 +640,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Creates a transport, which is idle until {@link RaftTransport#start}.
+         * Creates a transport, which is idle until {@link RaftTransport#start}. Its threads have the context class
+         * loader of the thread that calls this method.
          *
          * @param callback receives messages and notifications for the Raft node
          * @throws IllegalArgumentException if settings conflict

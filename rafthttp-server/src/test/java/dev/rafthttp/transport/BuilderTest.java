@@ -1,6 +1,5 @@
 package dev.rafthttp.transport;
 
-import dev.rafthttp.fixture.TestCa;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,6 +9,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.internal.config.Timers;
@@ -168,7 +168,9 @@ class BuilderTest {
     @Test
     void shouldRequireChoiceWhenTlsListenerHasNoTrustedCa(@TempDir Path directory) throws IOException {
         PeerTls issued = new TestCa("ca").mutual(directory, "a", "127.0.0.1");
-        PeerTls noCa = PeerTls.builder().certificate(TestCa.certFile(issued), TestCa.keyFile(issued)).build();
+        PeerTls noCa = PeerTls.builder()
+                .certificate(TestCa.certFile(issued), TestCa.keyFile(issued))
+                .build();
         PeerTls open = noCa.toBuilder().allowUnauthenticatedClients().build();
 
         assertThatThrownBy(() -> build(builder -> builder.tls(noCa)))
@@ -183,8 +185,10 @@ class BuilderTest {
         Path absent = directory.resolve("absent.pem");
         Path empty = Files.createFile(directory.resolve("key.pem"));
 
-        assertThatThrownBy(() -> build(builder ->
-                        builder.tls(PeerTls.builder().certificate(absent, empty).allowUnauthenticatedClients().build())))
+        assertThatThrownBy(() -> build(builder -> builder.tls(PeerTls.builder()
+                        .certificate(absent, empty)
+                        .allowUnauthenticatedClients()
+                        .build())))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("certificate file " + absent + " does not exist; expected a PEM file")
                 .hasMessageContaining("key file " + empty + " is not in PEM format: ");

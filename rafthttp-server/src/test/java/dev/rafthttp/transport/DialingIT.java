@@ -127,7 +127,8 @@ class DialingIT {
                         kind.equals("certificate")
                                 ? ofB
                                 : PeerTls.builder()
-                                        .certificate(certFile(ofB), keyFile(ofB)).allowUnauthenticatedClients()
+                                        .certificate(certFile(ofB), keyFile(ofB))
+                                        .allowUnauthenticatedClients()
                                         .build()));
         b.addPeer(A, a.urls());
         a.addPeer(B, b.urls());
@@ -153,7 +154,8 @@ class DialingIT {
         JettyRaftTransport b = start(
                 B,
                 builder -> builder.tls(PeerTls.builder()
-                        .certificate(certFile(ofB), keyFile(ofB)).allowUnauthenticatedClients()
+                        .certificate(certFile(ofB), keyFile(ofB))
+                        .allowUnauthenticatedClients()
                         .build()));
         b.addPeer(A, a.urls());
         a.addPeer(B, b.urls());
@@ -184,7 +186,8 @@ class DialingIT {
                 B,
                 builder -> scheme.equals("https")
                         ? builder.tls(PeerTls.builder()
-                                .certificate(certFile(ofB), keyFile(ofB)).allowUnauthenticatedClients()
+                                .certificate(certFile(ofB), keyFile(ofB))
+                                .allowUnauthenticatedClients()
                                 .build())
                         : builder);
         String target = "b.invalid:" + b.urls().get(0).getPort();
@@ -211,7 +214,8 @@ class DialingIT {
         JettyRaftTransport b = start(
                 B,
                 builder -> builder.tls(PeerTls.builder()
-                        .certificate(certFile(ofB), keyFile(ofB)).allowUnauthenticatedClients()
+                        .certificate(certFile(ofB), keyFile(ofB))
+                        .allowUnauthenticatedClients()
                         .build()));
         a.addPeer(B, List.of(URI.create("https://b.invalid:" + b.urls().get(0).getPort())));
 

@@ -14,6 +14,7 @@ import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.internal.concurrent.ContextLoader;
 import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.concurrent.Stages;
 import dev.rafthttp.internal.concurrent.SystemScheduler;
@@ -109,9 +110,11 @@ public final class SidecarClient implements RaftTransport {
     private SidecarClient(Builder builder, RaftCallback callback) {
         Endpoint endpoint = new Endpoint(builder.address, builder.token, builder.tls);
         Supervisor supervisor = new Supervisor(this::fail);
+        ContextLoader loader = ContextLoader.current();
         ThreadFactory factory = task -> {
-            Thread thread =
-                    new Thread(supervisor.wrap(() -> Interrupts.runAsOwner(task)), "sidecar-client-" + builder.member);
+            Thread thread = new Thread(
+                    loader.wrap(supervisor.wrap(() -> Interrupts.runAsOwner(task))),
+                    "sidecar-client-" + builder.member);
             thread.setDaemon(true);
             return thread;
         };

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.runtime;
 
+import dev.rafthttp.internal.concurrent.ContextLoader;
 import dev.rafthttp.internal.concurrent.Interrupts;
 
 /** Identifies the threads that run a transport's tasks. Closing the transport waits for these threads. Thread-safe. */
@@ -9,9 +10,15 @@ final class OwnThreads {
     // transport.
     private final ThreadLocal<Boolean> marked = ThreadLocal.withInitial(() -> false);
 
-    /** Wraps a task so that its thread is marked as belonging to this transport while the task runs. */
+    private final ContextLoader loader;
+
+    OwnThreads(ContextLoader loader) {
+        this.loader = loader;
+    }
+
+    /** Wraps a task so that its thread belongs to this transport, and has its context class loader, while it runs. */
     Runnable mark(Runnable task) {
-        return () -> {
+        return loader.wrap(() -> {
             boolean before = marked.get();
             marked.set(true);
             try {
@@ -19,7 +26,7 @@ final class OwnThreads {
             } finally {
                 marked.set(before);
             }
-        };
+        });
     }
 
     boolean includesCurrent() {

@@ -5,6 +5,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.TransportStatus.Removal;
 import dev.rafthttp.internal.certificate.CertificateNames;
 import dev.rafthttp.internal.concurrent.CloseDeadline;
+import dev.rafthttp.internal.concurrent.ContextLoader;
 import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.concurrent.IoThread;
 import dev.rafthttp.internal.concurrent.SystemScheduler;
@@ -59,7 +60,8 @@ public final class TransportRuntime implements AutoCloseable {
     private final Optional<TlsReloader> tls;
 
     private final PeerEnvironment environment;
-    private final OwnThreads ownThreads = new OwnThreads();
+    private final ContextLoader loader = ContextLoader.current();
+    private final OwnThreads ownThreads = new OwnThreads(loader);
     private final AtomicBoolean closed = new AtomicBoolean();
 
     @GuardedBy("this") private boolean started;
@@ -247,12 +249,14 @@ public final class TransportRuntime implements AutoCloseable {
      * steps on a new thread and returns immediately.
      */
     public void runShutdown(Runnable steps) {
+        // The threads that the steps start inherit the loader.
+        Runnable withLoader = loader.wrap(steps);
         if (ownThreads.includesCurrent() || IoThread.isCurrent()) {
-            Thread closer = new Thread(steps, name() + "-close");
+            Thread closer = new Thread(withLoader, name() + "-close");
             closer.setDaemon(true);
             closer.start();
         } else {
-            Interrupts.deferDuring(steps);
+            Interrupts.deferDuring(withLoader);
         }
     }
 

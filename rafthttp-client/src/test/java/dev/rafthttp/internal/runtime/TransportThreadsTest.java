@@ -3,6 +3,7 @@ package dev.rafthttp.internal.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.internal.concurrent.ContextLoader;
 import dev.rafthttp.testkit.Timeouts;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -14,7 +15,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class TransportThreadsTest {
     private final ExecutorService pool = Executors.newSingleThreadExecutor();
-    private final TransportThreads threads = new TransportThreads(new BorrowedPool(pool, "test", new OwnThreads()));
+    private final TransportThreads threads =
+            new TransportThreads(new BorrowedPool(pool, "test", new OwnThreads(ContextLoader.current())));
     private final AtomicInteger remaining = new AtomicInteger(10_000);
 
     @AfterEach

@@ -21,10 +21,11 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
     private final RateLimitedLogger rejections = new RateLimitedLogger(SystemScheduler.class);
     private volatile boolean closed;
 
-    /** @param threadName the name of the daemon thread */
+    /** @param threadName the name of the daemon thread, which gets the caller's context class loader */
     public SystemScheduler(String threadName) {
+        ContextLoader loader = ContextLoader.current();
         ScheduledThreadPoolExecutor own = new ScheduledThreadPoolExecutor(1, task -> {
-            Thread thread = new Thread(task, threadName);
+            Thread thread = new Thread(loader.wrap(task), threadName);
             thread.setDaemon(true);
             return thread;
         });

@@ -1,26 +1,26 @@
 package dev.rafthttp.internal.http;
 
 import dev.rafthttp.internal.concurrent.FatalErrors;
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import org.eclipse.jetty.server.handler.ErrorHandler;
-import org.eclipse.jetty.http.HttpVersion;
-import org.eclipse.jetty.util.component.Container;
-import org.eclipse.jetty.server.ConnectionFactory;
-import java.util.Collection;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
+import org.eclipse.jetty.http.HttpVersion;
 import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.server.ConnectionFactory;
 import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.handler.ErrorHandler;
 import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.component.Container;
 import org.eclipse.jetty.util.component.LifeCycle;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An error handler that prevents a malformed request from corrupting the input of other connections. Thread-safe.
