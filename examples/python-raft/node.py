@@ -42,7 +42,8 @@ class Node(sidecar.Handler):
         self.on_applied = on_applied
         self.storage = Storage(options.data)
         self.raft = Raft(options.id, self.storage)
-        self.client = sidecar.Client(options.node, options.id, options.cluster, self)
+        self.client = sidecar.Client(options.node, options.id, options.cluster, self,
+                                     token_file=options.node_token_file, tls=options.node_trusted_ca_file)
         self.changed = asyncio.Event()  # Set when Raft may have something to persist, send or apply.
         self.tasks = asyncio.TaskGroup()
         self.requests = []  # Client requests that have not been served yet.
@@ -222,11 +223,18 @@ def parse_options():
     def members(text):
         return {api.member_id(member): url for member, url in (each.split("=", 1) for each in text.split(","))}
 
+    def file(text):
+        if not Path(text).is_file():
+            raise argparse.ArgumentTypeError(f"{text!r} is not a file")
+        return text
+
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--id", type=hexadecimal, default=1, help="member ID in hexadecimal")
     parser.add_argument("--cluster", type=hexadecimal, default=1, help="cluster ID in hexadecimal")
     parser.add_argument("--members", type=members, required=True, help="peer URLs of all members (ID=URL,...)")
     parser.add_argument("--node", default="http://127.0.0.1:2381", help="the sidecar's --listen-node URL")
+    parser.add_argument("--node-token-file", help="file containing the sidecar's bearer token")
+    parser.add_argument("--node-trusted-ca-file", type=file, help="CA certificates (PEM) for an https --node")
     parser.add_argument("--data", type=Path, default="data", help="data directory")
     parser.add_argument("--listen", default="127.0.0.1:8080", help="address to listen on for client requests")
     parser.add_argument("--join", action="store_true", help="start with an empty log and join an existing cluster")

@@ -2,7 +2,10 @@
 package server
 
 import (
+	"bytes"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"flag"
 	"fmt"
@@ -32,6 +35,11 @@ func ParseOptions() (Options, error) {
 	cluster := flag.String("cluster", "1", "cluster ID in hexadecimal")
 	members := flag.String("members", "", "peer URLs of all members (ID=URL,...)")
 	flag.StringVar(&o.Sidecar.URL, "node", "http://127.0.0.1:2381", "the sidecar's --listen-node address")
+	flag.StringVar(&o.Sidecar.TokenFile, "node-token-file", "", "file containing the sidecar's bearer token")
+	flag.Func("node-trusted-ca-file", "CA certificates (PEM) for an https --node", func(path string) (err error) {
+		o.Sidecar.TLS, err = trusting(path)
+		return err
+	})
 	flag.StringVar(&o.Data, "data", "data", "data directory")
 	flag.StringVar(&o.Listen, "listen", "127.0.0.1:8080", "address to listen on for client requests")
 	flag.Parse()
@@ -51,6 +59,20 @@ func ParseOptions() (Options, error) {
 		o.Members[member] = []string{url}
 	}
 	return o, nil
+}
+
+// trusting returns a TLS configuration that trusts only the certificates in a PEM file.
+func trusting(path string) (*tls.Config, error) {
+	pem, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	roots := x509.NewCertPool()
+	// Some editors add a byte order mark, which would hide the certificate that follows it.
+	if !roots.AppendCertsFromPEM(bytes.ReplaceAll(pem, []byte("\ufeff"), nil)) {
+		return nil, errors.New("the file contains no PEM certificate")
+	}
+	return &tls.Config{RootCAs: roots}, nil
 }
 
 // Peers converts the members' URLs for the sidecar client.

@@ -36,10 +36,17 @@ fn parse(arguments: &[String]) -> Result<Options> {
         let (id, url) = entry.split_once('=').ok_or("invalid --members: expected ID=URL,ID=URL,...")?;
         urls.insert(parse_id(id)?, url.to_string());
     }
+    let mut sidecar = Config::new(option("--node", "http://127.0.0.1:2381"), member, cluster);
+    if let Some(file) = options.get("--node-token-file") {
+        sidecar = sidecar.token_file(file);
+    }
+    if let Some(file) = options.get("--node-trusted-ca-file") {
+        sidecar = sidecar.ca_file(file);
+    }
     Ok(Options {
         member,
         urls,
-        sidecar: Config::new(option("--node", "http://127.0.0.1:2381"), member, cluster),
+        sidecar,
         listen: option("--listen", "127.0.0.1:8080").into(),
         data: option("--data", "data").into(),
         joins: options.contains_key("--join"),
