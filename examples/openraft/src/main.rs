@@ -11,6 +11,8 @@ mod process;
 mod record;
 mod snapshot;
 mod store;
+#[path = "../../raft-rs/src/synced.rs"]
+mod synced;
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -6,6 +6,7 @@ mod http;
 mod process;
 mod record;
 mod store;
+mod synced;
 
 use std::sync::mpsc::{Sender, channel};
 use std::thread;

@@ -5,8 +5,9 @@
 //! never acknowledged, and is dropped. Any other bad record is damage, and the log cannot be opened, because a member
 //! that forgets a vote or an entry can make the cluster lose committed writes.
 //!
-//! Two cases are ambiguous. Damage to the last appended record is dropped like a torn tail, and a power loss that keeps
-//! only the later of the unsynced records is rejected like damage.
+//! A [`Note`] distinguishes a torn tail from synced records that were lost. Two cases are ambiguous, both after a power
+//! loss. The note may be behind, so damage to the latest records is dropped like a torn tail. And if only the later of
+//! the unsynced records were kept, that is rejected like damage.
 
 use std::fs::{self, DirBuilder, File, Permissions};
 use std::io::{BufWriter, Error, Result, Write};
@@ -14,6 +15,8 @@ use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 use log::warn;
+
+use crate::synced::Note;
 
 /// A record's header contains the length of the content, the checksum of the content, and the checksum of those eight
 /// bytes. The second checksum exposes a damaged length, and is never valid for a run of zeros.
@@ -26,13 +29,21 @@ const PRIVATE: u32 = 0o600;
 pub struct RecordFile {
     path: PathBuf,
     file: File,
+    note_file: File,
+    /// What the note will say after the next sync.
+    written: Note,
 }
 
 impl RecordFile {
     /// Opens or creates the file, passes the content of each record to `replay`, and truncates a torn tail. If the file
-    /// is damaged, this fails and leaves it unchanged.
+    /// is damaged or has lost synced records, this fails and changes nothing.
     pub fn open(path: &Path, mut replay: impl FnMut(&[u8]) -> Result<()>) -> Result<RecordFile> {
+        let synced = Note::read(path)?;
+        let claim = |note: &Note| format!("{} says that {} bytes were synced", Note::path(path).display(), note.length);
         if !path.try_exists()? {
+            if let Some(claim) = synced.as_ref().map(claim) {
+                return Err(Error::other(format!("cannot load {}: the file is missing, but {claim}", path.display())));
+            }
             replace_file(path, |file| file.write_all(&encode(&[])?))?;
         }
         let invalid = |offset: usize, cause: &str| {
@@ -44,14 +55,18 @@ impl RecordFile {
             replay(content).map_err(|error| invalid(offset, &error.to_string()))?;
             offset += HEADER_BYTES + content.len();
         }
-        if offset == 0 {
+        let Some(first) = decode(&data) else {
             let cause = "the start of the file is damaged, or the log has format version 1, which tools/ConvertLog.java \
                          converts";
             return Err(invalid(offset, cause));
-        }
+        };
         let tail = &data[offset..];
         if !is_torn(tail) {
             return Err(invalid(offset, "the record is damaged, and an intact one follows it"));
+        }
+        let written = Note { base: crc32fast::hash(first), length: offset as u64 };
+        if let Some(note) = synced.filter(|note| note.base == written.base && note.length > written.length) {
+            return Err(invalid(offset, &format!("the record is damaged or missing, but {}", claim(&note))));
         }
         if !tail.is_empty() {
             warn!("{}: truncating an incomplete record of {} bytes at offset {offset}", path.display(), tail.len());
@@ -62,22 +77,28 @@ impl RecordFile {
         // Sync even an intact file, because the previous process may have been killed between a write and its fsync.
         file.sync_all()?;
         sync_directory_of(path)?;
-        Ok(RecordFile { path: path.into(), file })
+        let note_file =
+            File::options().write(true).create(true).truncate(false).mode(PRIVATE).open(Note::path(path))?;
+        written.write_to(&note_file)?;
+        Ok(RecordFile { path: path.into(), file, note_file, written })
     }
 
     /// Appends a record, which is durable after the next `sync`.
     pub fn append(&mut self, content: &[u8]) -> Result<()> {
+        self.written.length += (HEADER_BYTES + content.len()) as u64;
         self.file.write_all(&encode(content)?)
     }
 
     pub fn sync(&self) -> Result<()> {
-        self.file.sync_data()
+        self.file.sync_data()?;
+        self.written.write_to(&self.note_file)
     }
 
     /// Durably replaces all records with one, which must contain the whole state.
     pub fn compact(&mut self, content: &[u8]) -> Result<()> {
         self.file = replace_file(&self.path, |file| file.write_all(&encode(content)?))?;
-        Ok(())
+        self.written = Note { base: crc32fast::hash(content), length: (HEADER_BYTES + content.len()) as u64 };
+        self.written.write_to(&self.note_file)
     }
 }
 
@@ -150,13 +171,16 @@ mod tests {
 
     const SECTOR_BYTES: usize = 512;
 
-    /// A log file that a test changes and reopens.
+    /// A log file that a test changes and reopens. Unless it has a note, any appended record may be unsynced.
     struct Sample {
         directory: TempDir,
         data: Vec<u8>,
         contents: Vec<Vec<u8>>,
         /// The offset of each record, followed by the file size.
         starts: Vec<usize>,
+        note: Vec<u8>,
+        /// The note after each record.
+        notes: Vec<Vec<u8>>,
     }
 
     impl Sample {
@@ -170,12 +194,15 @@ mod tests {
             }
             let mut contents = vec![compacted.unwrap_or_default().to_vec()];
             let mut starts = vec![0, fs::read(&path).unwrap().len()];
+            let mut notes = vec![fs::read(Note::path(&path)).unwrap()];
             for content in appended {
                 file.append(content).unwrap();
+                file.sync().unwrap();
+                notes.push(fs::read(Note::path(&path)).unwrap());
                 contents.push(content.to_vec());
                 starts.push(fs::read(&path).unwrap().len());
             }
-            Sample { directory, data: fs::read(path).unwrap(), contents, starts }
+            Sample { directory, data: fs::read(path).unwrap(), contents, starts, note: Vec::new(), notes }
         }
 
         /// A new and a compacted log, each with and without appended records.
@@ -193,6 +220,7 @@ mod tests {
         fn write(&self, changed: &[u8]) -> PathBuf {
             let path = self.directory.path().join("log");
             fs::write(&path, changed).unwrap();
+            fs::write(Note::path(&path), &self.note).unwrap();
             path
         }
 
@@ -202,6 +230,7 @@ mod tests {
             let Err(error) = open(&path) else { panic!("opened {changed:x?}") };
             let expected = format!("{}: invalid record at offset {}:", path.display(), self.starts[record]);
             assert!(error.to_string().contains(&expected), "{changed:x?}: {error}");
+            assert_eq!(fs::read(Note::path(&path)).unwrap(), self.note);
             assert_eq!(fs::read(path).unwrap(), changed);
         }
 
@@ -284,6 +313,65 @@ mod tests {
         let sample = Sample::new(None, &[&encode(b"value").unwrap().repeat(2)]);
 
         sample.assert_keeps(&sample.data[..sample.data.len() - 1], 1);
+    }
+
+    #[test]
+    fn rejects_lost_end_only_if_it_was_synced() {
+        for mut sample in Sample::all() {
+            for synced in 0..sample.notes.len() {
+                sample.note = sample.notes[synced].clone();
+                sample.assert_keeps(&sample.data, sample.contents.len());
+                for size in sample.starts[1]..sample.data.len() {
+                    for tail in [&[][..], &[0xff; 99]] {
+                        let changed = [&sample.data[..size], tail].concat();
+                        match sample.record_at(size) {
+                            record if record <= synced => sample.assert_rejects(&changed, record),
+                            record => sample.assert_keeps(&changed, record),
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn ignores_note_that_is_torn_or_for_another_log() {
+        let mut sample = Sample::new(Some(b"state"), &[b"a"]);
+        let intact = sample.notes[1].clone();
+        let mut notes = vec![vec![0; intact.len()], Sample::new(Some(b"other"), &[b"a"]).notes[1].clone()];
+        for i in 0..intact.len() {
+            notes.push(intact[..i].to_vec());
+            notes.push([&intact[..i], &[intact[i] ^ 1], &intact[i + 1..]].concat());
+        }
+
+        for note in notes {
+            sample.note = note;
+            sample.assert_keeps(&sample.data[..sample.data.len() - 1], 1);
+        }
+    }
+
+    #[test]
+    fn notes_log_that_had_no_note() {
+        let mut sample = Sample::new(None, &[b"a"]);
+        let path = sample.write(&sample.data);
+        fs::remove_file(Note::path(&path)).unwrap();
+
+        open(&path).unwrap();
+
+        sample.note = fs::read(Note::path(&path)).unwrap();
+        sample.assert_rejects(&sample.data[..sample.starts[1]], 1);
+    }
+
+    #[test]
+    fn rejects_note_without_log() {
+        let sample = Sample::new(None, &[]);
+        let path = sample.directory.path().join("log");
+        fs::remove_file(&path).unwrap();
+
+        let Err(error) = open(&path) else { panic!("opened a missing log") };
+
+        assert!(error.to_string().contains(&format!("{}: the file is missing", path.display())), "{error}");
+        assert!(!path.exists());
     }
 
     #[test]

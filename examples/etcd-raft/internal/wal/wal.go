@@ -9,8 +9,9 @@
 // file. Open drops such a tail, which was never acknowledged. Any other bad record is damage, and Open fails, because a
 // member that forgets a vote or an entry can make the cluster lose committed writes.
 //
-// Two cases are ambiguous. Damage to the last appended record is dropped like a torn tail, and a power loss that keeps
-// only the later of the unsynced records is rejected like damage.
+// A note beside the log distinguishes a torn tail from synced records that were lost. Two cases are ambiguous, both
+// after a power loss. The note may be behind, so damage to the latest records is dropped like a torn tail. And if only
+// the later of the unsynced records were kept, that is rejected like damage.
 package wal
 
 import (
@@ -36,26 +37,36 @@ type Log struct {
 	groups   map[uint64]*raft.MemoryStorage
 	path     string
 	file     *os.File
+	noteFile *os.File
+	base     uint32
 	size     int
 	pending  []byte
 	mustSync bool
 }
 
 // Open replays the log file in dir into the groups' storage, or creates the file. It truncates a torn tail. If the file
-// is damaged, Open fails and leaves it unchanged.
+// is damaged or has lost synced records, Open fails and changes nothing.
 func Open(dir string, groups map[uint64]*raft.MemoryStorage) (*Log, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
 	l := &Log{groups: groups, path: filepath.Join(dir, "log")}
+	synced, err := readNote(l.path)
+	if err != nil {
+		return nil, err
+	}
 	data, err := os.ReadFile(l.path)
 	if errors.Is(err, os.ErrNotExist) {
+		if synced != nil {
+			return nil, fmt.Errorf("cannot load %s: the file is missing, but %s says that %d bytes were synced",
+				l.path, l.path+noteSuffix, synced.length)
+		}
 		return l, l.writeBase(nil)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if err := l.replay(data); err != nil {
+	if err := l.replay(data, synced); err != nil {
 		return nil, fmt.Errorf("cannot load %s: invalid record at offset %d: %w", l.path, l.size, err)
 	}
 	if l.size < len(data) {
@@ -65,11 +76,24 @@ func Open(dir string, groups map[uint64]*raft.MemoryStorage) (*Log, error) {
 		return nil, err
 	}
 	// Sync even an intact file, because the previous process may have been killed between a write and its fsync.
-	return l, errors.Join(l.file.Truncate(int64(l.size)), l.file.Sync(), syncDir(dir))
+	if err := errors.Join(l.file.Truncate(int64(l.size)), l.file.Sync(), syncDir(dir)); err != nil {
+		return nil, err
+	}
+	return l, l.noteSynced()
+}
+
+// noteSynced notes that the whole file is durable. The first call creates the note, which must not precede the log.
+func (l *Log) noteSynced() (err error) {
+	if l.noteFile == nil {
+		if l.noteFile, err = os.OpenFile(l.path+noteSuffix, os.O_CREATE|os.O_WRONLY, 0o600); err != nil {
+			return err
+		}
+	}
+	return note{base: l.base, length: uint64(l.size)}.writeTo(l.noteFile)
 }
 
 // replay applies the records in data, and advances l.size to the end of the last one that it applied.
-func (l *Log) replay(data []byte) error {
+func (l *Log) replay(data []byte, synced *note) error {
 	first, ok := readRecord(data)
 	if !ok || len(first) != numberBytes {
 		return errors.New("the start of the file is damaged, or the log has format version 1, which tools/ConvertLog.java converts")
@@ -89,6 +113,11 @@ func (l *Log) replay(data []byte) error {
 		case !isTornTail(data[l.size:]):
 			return errors.New("the record is damaged, and an intact one follows it")
 		default:
+			l.base = baseChecksum(data)
+			if synced != nil && synced.base == l.base && synced.length > uint64(l.size) {
+				return fmt.Errorf("the record is damaged or missing, but %s says that %d bytes were synced",
+					l.path+noteSuffix, synced.length)
+			}
 			return nil
 		}
 	}
@@ -105,8 +134,8 @@ func (l *Log) replayRecord(content []byte) error {
 	return l.applyRecord(binary.BigEndian.Uint64(content), record)
 }
 
-// Close closes the file without flushing the buffered records.
-func (l *Log) Close() error { return l.file.Close() }
+// Close closes the files without flushing the buffered records.
+func (l *Log) Close() error { return errors.Join(l.file.Close(), l.noteFile.Close()) }
 
 // Size returns the file size in bytes.
 func (l *Log) Size() int { return l.size }
@@ -135,11 +164,15 @@ func (l *Log) Flush() error {
 		return nil
 	}
 	written, err := l.file.Write(l.pending)
-	if err == nil && l.mustSync {
-		err = l.file.Sync()
-	}
+	mustSync := l.mustSync
 	l.size, l.pending, l.mustSync = l.size+written, nil, false
-	return err
+	if err != nil || !mustSync {
+		return err
+	}
+	if err := l.file.Sync(); err != nil {
+		return err
+	}
+	return l.noteSynced()
 }
 
 // Rewrite replaces the file with one that contains only each group's snapshot and the entries after it.
@@ -167,9 +200,12 @@ func (l *Log) writeBase(groups map[uint64]*raft.MemoryStorage) (err error) {
 	if err := ReplaceFile(l.path, l.pending); err != nil {
 		return err
 	}
+	l.base = baseChecksum(l.pending)
 	l.size, l.pending, l.mustSync = len(l.pending), nil, false
-	l.file, err = os.OpenFile(l.path, os.O_WRONLY|os.O_APPEND, 0)
-	return err
+	if l.file, err = os.OpenFile(l.path, os.O_WRONLY|os.O_APPEND, 0); err != nil {
+		return err
+	}
+	return l.noteSynced()
 }
 
 func fullRecord(storage *raft.MemoryStorage) (*raftpb.Message, error) {

@@ -58,13 +58,15 @@ func read(t *testing.T, path string) []byte {
 	return data
 }
 
-// A sample is a log file that a test changes and reopens.
+// A sample is a log file that a test changes and reopens. Unless it has a note, any appended record may be unsynced.
 type sample struct {
 	*testing.T
 	path   string
 	data   []byte
-	starts []int // The offset of each record.
-	base   int   // The size of the base.
+	note   []byte
+	notes  [][]byte // The note after the base, and after each appended record.
+	starts []int    // The offset of each record.
+	base   int      // The size of the base.
 	logged *bytes.Buffer
 }
 
@@ -80,9 +82,11 @@ func newSample(t *testing.T, isCompacted bool, values ...[]byte) sample {
 		last = 1
 	}
 	s := sample{T: t, path: l.path, base: l.Size(), logged: &bytes.Buffer{}}
+	s.notes = append(s.notes, read(t, l.path+noteSuffix))
 	for _, value := range values {
 		last++
 		write(t, l, 1, last, value...)
+		s.notes = append(s.notes, read(t, l.path+noteSuffix))
 	}
 	s.data = read(t, l.path)
 	for offset := 0; offset < len(s.data); {
@@ -115,24 +119,30 @@ func (s sample) startOf(offset int) int {
 
 func (s sample) lastStart() int { return s.starts[len(s.starts)-1] }
 
+func (s sample) store(changed []byte) {
+	s.Helper()
+	check(s.T, os.WriteFile(s.path, changed, 0o600))
+	check(s.T, os.WriteFile(s.path+noteSuffix, s.note, 0o600))
+}
+
 // expectRejected expects Open to name the file and the offset, and to leave the file unchanged.
 func (s sample) expectRejected(changed []byte, offset int) {
 	s.Helper()
-	check(s.T, os.WriteFile(s.path, changed, 0o600))
+	s.store(changed)
 	_, err := Open(filepath.Dir(s.path), newGroups())
 	want := fmt.Sprintf("%s: invalid record at offset %d:", s.path, offset)
 	if err == nil || !strings.Contains(err.Error(), want) {
 		s.Fatalf("opening %x: got error %v, want %q", changed, err, want)
 	}
-	if !bytes.Equal(read(s.T, s.path), changed) {
-		s.Fatalf("opening %x changed the file", changed)
+	if !bytes.Equal(read(s.T, s.path), changed) || !bytes.Equal(read(s.T, s.path+noteSuffix), s.note) {
+		s.Fatalf("opening %x changed a file", changed)
 	}
 }
 
 // expectTruncated expects Open to keep exactly the records before offset, and to log that it dropped the rest.
 func (s sample) expectTruncated(changed []byte, offset int) {
 	s.Helper()
-	check(s.T, os.WriteFile(s.path, changed, 0o600))
+	s.store(changed)
 	s.logged.Reset()
 	l, err := Open(filepath.Dir(s.path), newGroups())
 	check(s.T, err)
@@ -201,7 +211,8 @@ func TestOpenTruncatesTornRecordThatContainsRecord(t *testing.T) {
 
 func TestAppendsAfterTornRecord(t *testing.T) {
 	s := newSample(t, true, []byte("kept"), []byte("torn"))
-	check(t, os.WriteFile(s.path, s.data[:len(s.data)-1], 0o600))
+	s.note = s.notes[1]
+	s.store(s.data[:len(s.data)-1])
 
 	write(t, open(t, filepath.Dir(s.path)), 2, 2)
 

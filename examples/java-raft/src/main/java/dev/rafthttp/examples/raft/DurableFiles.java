@@ -1,6 +1,7 @@
 package dev.rafthttp.examples.raft;
 
 import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
@@ -53,6 +54,11 @@ final class DurableFiles {
                 directory.force(true);
             }
         }
+    }
+
+    /** Opens or creates a file that is only ever overwritten in place. The caller must close it. */
+    static FileChannel openPrivate(Path file) throws IOException {
+        return FileChannel.open(file, Set.of(CREATE, WRITE), permissions(file, "rw-------"));
     }
 
     private static void writeAndSync(Path file, Content content, OpenOption... options) throws IOException {

@@ -1,7 +1,9 @@
 package dev.rafthttp.examples.raft;
 
+import dev.rafthttp.examples.raft.SyncedNote.Synced;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
+import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -9,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -22,10 +25,10 @@ import org.slf4j.LoggerFactory;
  * Any other bad record is an error, because a member must not forget what it has promised. That includes all that
  * {@link #replace} wrote, which was synced before the file got its name. The first record holds the number of those.
  *
- * <p>Damage that extends to the end of the file cannot be distinguished from a crash, so all the appended records that
- * it covers are dropped.
+ * <p>A {@link SyncedNote} distinguishes a torn record from synced ones that were lost. After a power loss the note may
+ * be behind, and damage to the latest records then looks like a crash.
  */
-final class LogFile {
+final class LogFile implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(LogFile.class);
 
     /**
@@ -47,53 +50,90 @@ final class LogFile {
     private record Found(@Nullable ByteBuffer content, long next) {}
 
     private final Path file;
+    private final SyncedNote note;
+
+    // Describe the file since the last replacement.
+    private final CRC32C base = new CRC32C();
+    private long writtenBytes;
 
     LogFile(Path file) {
         this.file = file;
+        note = new SyncedNote(file);
     }
 
-    boolean exists() {
-        // Files.exists would also return false after an I/O error, and the log would be replaced with an empty one.
-        return !Files.notExists(file);
-    }
-
+    /** Appends a record. It must change the state, or a later replacement could equal the last, and share its note. */
     void append(byte[] content) throws IOException {
         DurableFiles.append(file, channel -> {
             OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel));
             write(content, out);
             out.flush();
         });
+        noteSynced();
     }
 
     /** Creates or replaces the file. It asks for one record at a time, so they need not fit into the heap together. */
     void replace(int count, IntFunction<byte[]> contents) throws IOException {
+        base.reset();
+        writtenBytes = 0;
         DurableFiles.replace(file, channel -> {
             OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel));
             write(ByteBuffer.allocate(Integer.BYTES).putInt(count).array(), out);
             for (int i = 0; i < count; i++) {
-                write(contents.apply(i), out);
+                byte[] content = contents.apply(i);
+                base.update(content);
+                write(content, out);
             }
             out.flush();
         });
+        noteSynced();
     }
 
-    private static void write(byte[] content, OutputStream out) throws IOException {
+    private void noteSynced() throws IOException {
+        note.write(new Synced((int) base.getValue(), writtenBytes));
+    }
+
+    private void write(byte[] content, OutputStream out) throws IOException {
         ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
         header.putInt(content.length).putInt(checksum(content, content.length));
         header.putInt(checksum(header.array(), header.position()));
         out.write(header.array());
         out.write(content);
+        writtenBytes += HEADER_BYTES + content.length;
     }
 
     /**
-     * Reads one record at a time, without changing the file. Call {@link #replace} before the next {@link #append}, to
+     * Reads one record at a time, or none for a new member. Changes no file. Call {@link #replace} before the next {@link #append}, to
      * remove a torn record.
      *
-     * @throws IOException if the file is damaged
+     * @throws IOException if the file is damaged, or has lost synced records
      */
     void read(Reader reader) throws IOException {
+        Optional<Synced> noted = note.read();
+        // Files.exists would also return false after an I/O error, and the log would be replaced with an empty one.
+        if (Files.notExists(file)) {
+            if (noted.isPresent()) {
+                throw new IOException(
+                        "cannot load " + file + ": the file is missing, but " + note.describe(noted.get()));
+            }
+            return;
+        }
         long size = Files.size(file);
+        Synced intact = readIntact(reader, size);
+        Optional<Synced> lost =
+                noted.filter(synced -> synced.base() == intact.base() && synced.length() > intact.length());
+        if (lost.isPresent()) {
+            throw new IOException("cannot load " + file + ": the record at offset " + intact.length()
+                    + " is damaged or missing, but " + note.describe(lost.get()));
+        }
+        if (intact.length() < size) {
+            LOG.warn("dropping the incomplete last record of {} at offset {}", file, intact.length());
+        }
+    }
+
+    /** Reads the records up to a torn one, and returns the note that would describe them. */
+    private Synced readIntact(Reader reader, long size) throws IOException {
         try (DataInputStream in = open(0)) {
+            CRC32C replacement = new CRC32C();
             long offset = 0;
             long required = 1;
             for (long count = 0; count < required || offset < size; count++) {
@@ -107,16 +147,19 @@ final class LogFile {
                         throw new IOException("cannot load " + file + ": the record at offset " + offset + " is damaged"
                                 + alternative);
                     }
-                    LOG.warn("dropping the incomplete last record of {} at offset {}", file, offset);
-                    return;
+                    break;
                 }
                 if (count == 0) {
                     required += content.getInt();
                 } else {
+                    if (count < required) {
+                        replacement.update(content.array());
+                    }
                     reader.read(content);
                 }
                 offset = found.next();
             }
+            return new Synced((int) replacement.getValue(), offset);
         }
     }
 
@@ -160,7 +203,12 @@ final class LogFile {
                 Channels.newInputStream(Files.newByteChannel(file).position(offset))));
     }
 
-    private static int checksum(byte[] bytes, int length) {
+    @Override
+    public void close() throws IOException {
+        note.close();
+    }
+
+    static int checksum(byte[] bytes, int length) {
         CRC32C checksum = new CRC32C();
         checksum.update(bytes, 0, length);
         return (int) checksum.getValue();

@@ -58,16 +58,14 @@ final class Storage implements Closeable {
             if (lock.tryLock() == null) {
                 throw new IOException("cannot lock " + directory + ": another process is using it");
             }
-            if (log.exists()) {
-                log.read(this::replay);
-            }
+            log.read(this::replay);
             if (snapshot.getIndex() > 0) {
                 SnapshotFiles.verify(snapshotFile());
             }
             // This creates a new member's log, removes a torn record, and syncs one that a killed process had not.
             rewrite();
         } catch (IOException | RuntimeException e) {
-            lock.close();
+            close();
             throw e;
         }
     }
@@ -86,9 +84,9 @@ final class Storage implements Closeable {
     }
 
     void setTermAndVote(long newTerm, long newVote) {
+        hasNewTermOrVote |= newTerm != term || newVote != vote;
         term = newTerm;
         vote = newVote;
-        hasNewTermOrVote = true;
     }
 
     /** Returns the index of the last entry that was removed from the start of the log, or 0. */
@@ -243,6 +241,8 @@ final class Storage implements Closeable {
     /** Unlocks the directory. Changes that were not synced are lost. */
     @Override
     public void close() throws IOException {
-        lock.close();
+        try (lock) {
+            log.close();
+        }
     }
 }

@@ -11,24 +11,81 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Starts with a log that was replaced with the records "a" and "b". */
+/** Starts with a log that was replaced with the records "a" and "b". Without a note, appends may be unsynced. */
 class LogFileTest {
     private static final int SECTOR_BYTES = 512;
 
     private Path file;
     private LogFile log;
     private byte[] replaced;
+    private Path noteFile;
+    private byte[] note = {};
 
     @BeforeEach
     void replace(@TempDir Path directory) throws IOException {
         file = directory.resolve("log");
+        noteFile = directory.resolve("log.synced");
         log = new LogFile(file);
         log.replace(2, i -> new byte[] {(byte) ('a' + i)});
         replaced = Files.readAllBytes(file);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        log.close();
+    }
+
+    @Test
+    void shouldFailOnlyWhenLostEndWasSynced() throws IOException {
+        int synced = append("c").length;
+        note = Files.readAllBytes(noteFile);
+        byte[] intact = append("d");
+
+        for (int length = replaced.length; length < intact.length; length++) {
+            byte[] cut = Arrays.copyOf(intact, length);
+            for (byte[] changed : List.of(cut, Arrays.copyOf(cut, SECTOR_BYTES))) {
+                if (length < synced) {
+                    assertDamaged(changed, replaced.length);
+                } else {
+                    assertThat(read(changed)).containsExactly("a", "b", "c");
+                }
+            }
+        }
+    }
+
+    @Test
+    void shouldIgnoreNoteWhenItIsTorn() throws IOException {
+        append("c");
+        byte[] intact = Files.readAllBytes(noteFile);
+
+        for (int i = 0; i < intact.length; i++) {
+            for (byte[] torn : List.of(Arrays.copyOf(intact, i), flip(intact, i * Byte.SIZE), new byte[i + 1])) {
+                note = torn;
+                assertThat(read(replaced)).containsExactly("a", "b");
+            }
+        }
+    }
+
+    @Test
+    void shouldIgnoreNoteWhenLogWasReplacedSince() throws IOException {
+        append("c");
+        note = Files.readAllBytes(noteFile);
+
+        log.replace(2, i -> new byte[] {(byte) ('b' + i)});
+
+        assertThat(read(Files.readAllBytes(file))).containsExactly("b", "c");
+    }
+
+    @Test
+    void shouldFailWhenNoteHasNoLog() throws IOException {
+        Files.delete(file);
+
+        assertThatIOException().isThrownBy(() -> log.read(content -> {})).withMessageContaining("the file is missing");
     }
 
     @Test
@@ -107,6 +164,7 @@ class LogFileTest {
 
     private List<String> read(byte[] bytes) throws IOException {
         Files.write(file, bytes);
+        Files.write(noteFile, note);
         List<String> contents = new ArrayList<>();
         log.read(content -> contents.add(ISO_8859_1.decode(content).toString()));
         return contents;

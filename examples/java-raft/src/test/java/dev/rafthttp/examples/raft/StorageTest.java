@@ -25,10 +25,12 @@ class StorageTest {
     void shouldLoseOnlyLastSyncWhenCrashInterruptsItAtAnyByte() throws IOException {
         syncEntries(1, 1, 2, 3);
         int synced = syncEntries(1).length;
+        byte[] note = Files.readAllBytes(directory.resolve("log.synced"));
         byte[] log = syncEntries(2, 2);
 
         for (int length = synced; length <= log.length; length++) {
             Files.write(directory.resolve("log"), Arrays.copyOf(log, length));
+            Files.write(directory.resolve("log.synced"), note);
             try (Storage storage = new Storage(directory)) {
                 assertThat(storage.lastIndex()).isEqualTo(length == log.length ? 2 : 3);
                 assertThat(storage.lastTerm()).isEqualTo(length == log.length ? 2 : 1);
@@ -78,9 +80,40 @@ class StorageTest {
     }
 
     @Test
+    void shouldFailToLoadAndKeepFileWhenSyncedEndIsZeroed() throws IOException {
+        byte[] log = syncEntries(1, 1, 2, 3);
+        Arrays.fill(log, log.length - 5, log.length, (byte) 0);
+        Files.write(directory.resolve("log"), log);
+
+        assertThatThrownBy(() -> new Storage(directory).close())
+                .hasMessageContaining(log.length + " bytes were synced");
+        assertThat(directory.resolve("log")).hasBinaryContent(log);
+    }
+
+    /** Every start replaces the log, here with the same bytes, so the earlier note still applies to it. */
+    @Test
+    void shouldLoadWithEarlierNoteWhenVoteWasRepeated() throws IOException {
+        byte[] note = {};
+        for (int start = 0; start < 2; start++) {
+            try (Storage storage = new Storage(directory)) {
+                storage.setTermAndVote(1, 2);
+                storage.sync();
+                note = Files.readAllBytes(directory.resolve("log.synced"));
+            }
+        }
+        new Storage(directory).close();
+        Files.write(directory.resolve("log.synced"), note);
+
+        try (Storage storage = new Storage(directory)) {
+            assertThat(storage.vote()).isEqualTo(2);
+        }
+    }
+
+    @Test
     void shouldStartEmptyWhenCrashInterruptedCreationOfLog() throws IOException {
         byte[] log = syncEntries(1);
         Files.delete(directory.resolve("log"));
+        Files.delete(directory.resolve("log.synced"));
         Files.write(directory.resolve("temporary"), Arrays.copyOf(log, log.length / 2));
 
         assertThat(syncEntries(1)).isEqualTo(log);
