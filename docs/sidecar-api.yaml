@@ -317,8 +317,12 @@ components:
           examples: ["3.0.0"]
         rafthttp:
           type: string
-          description: The version of the sidecar, as `rafthttp version` prints it.
+          description: The version of the sidecar.
           examples: ["0.2.0"]
+        commit:
+          type: string
+          description: The Git commit, with `-dirty` if files were modified. Absent if the build had no repository.
+          examples: ["0123456789ab"]
     Id:
       type: string
       description: Lowercase hexadecimal without leading zeros, and not 0.

@@ -98,7 +98,7 @@ public final class Commands {
             throw new UnmatchedArgumentException(root, root.getUnmatchedArguments());
         }
         if (command.isVersionHelpRequested()) {
-            out.println("rafthttp " + Version.text());
+            out.println(Version.current());
             return CommandLine.ExitCode.OK;
         }
         if (command.isUsageHelpRequested()) {

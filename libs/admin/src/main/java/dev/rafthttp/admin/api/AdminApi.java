@@ -168,14 +168,16 @@ public final class AdminApi implements AutoCloseable {
         server.close();
     }
 
-    private record Versions(String etcdserver, String etcdcluster, String rafthttp) {}
+    private record Versions(String etcdserver, String etcdcluster, String rafthttp, Optional<String> commit) {}
 
     private final class Router extends Handler.Wrapper {
         private final Versions versions;
 
         Router(ServerVersion version, Handler endpoints) {
             super(endpoints);
-            versions = new Versions(version.toString(), ServerVersion.MIN_CLUSTER.toString(), Version.text());
+            Version build = Version.current();
+            versions = new Versions(
+                    version.toString(), ServerVersion.MIN_CLUSTER.toString(), build.number(), build.commit());
         }
 
         @Override

@@ -106,6 +106,18 @@ class CheckoutIT {
     }
 
     @Test
+    void shouldPrintCommitOnlyOfOwnRepository() {
+        String commit = "git init -q && git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m a"
+                + " && git rev-parse --short=12 HEAD";
+        Command.of("sh", "-c", commit).in(home.getParent()).check();
+        assertThat(rafthttp("version").stdout()).doesNotContain("commit");
+
+        String id = Command.of("sh", "-c", commit).in(home).run().stdout().strip();
+
+        assertThat(rafthttp("version").stdout()).endsWith(" (commit " + id + ")\n");
+    }
+
+    @Test
     void shouldNotBuildForVersionCommand() {
         assertThat(rafthttp("version").stdout()).isEqualTo("rafthttp " + Distribution.VERSION + "\n");
 

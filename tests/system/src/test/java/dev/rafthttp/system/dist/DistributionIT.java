@@ -3,6 +3,7 @@ package dev.rafthttp.system.dist;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.admin.config.Version;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.Command.Result;
@@ -87,7 +88,7 @@ class DistributionIT {
 
     @Test
     void shouldPrintVersion() throws Exception {
-        assertThat(rafthttp("version")).isEqualTo(new Result(0, "rafthttp " + VERSION + "\n", ""));
+        assertThat(rafthttp("version")).isEqualTo(new Result(0, Version.current() + "\n", ""));
     }
 
     @Test
@@ -306,7 +307,7 @@ class DistributionIT {
     void shouldFindLibrariesWhenLauncherIsSymlink() throws Exception {
         Path link = Files.createSymbolicLink(directory.resolve("link"), home.resolve("bin/rafthttp"));
 
-        assertThat(run(link, "version").stdout()).isEqualTo("rafthttp " + VERSION + "\n");
+        assertThat(run(link, "version").stdout()).isEqualTo(Version.current() + "\n");
     }
 
     @Test
@@ -315,7 +316,7 @@ class DistributionIT {
         Path bin = Files.createSymbolicLink(other.resolve("bin"), home.resolve("bin"));
         Path relative = Files.createSymbolicLink(other.resolve("rafthttp"), Path.of("bin/rafthttp"));
 
-        assertThat(run(bin.resolve("rafthttp"), "version").stdout()).isEqualTo("rafthttp " + VERSION + "\n");
-        assertThat(run(relative, "version").stdout()).isEqualTo("rafthttp " + VERSION + "\n");
+        assertThat(run(bin.resolve("rafthttp"), "version").stdout()).isEqualTo(Version.current() + "\n");
+        assertThat(run(relative, "version").stdout()).isEqualTo(Version.current() + "\n");
     }
 }

@@ -38,10 +38,11 @@ class HealthCheckIT {
                 "--node-token-file=" + Files.writeString(directory.resolve("token"), "secret"));
         assertThat(check("/healthz")).isNotZero();
 
-        try (ChildProcess sidecar = Distribution.rafthttp(Distribution.unpack(directory), arguments)
-                .start(directory.resolve("log"))) {
+        try (ChildProcess sidecar =
+                Distribution.rafthttp(Distribution.unpack(directory), arguments).start(directory.resolve("log"))) {
             await().atMost(Duration.ofMinutes(2))
-                    .untilAsserted(() -> assertThat(check("/healthz")).as(sidecar::output).isZero());
+                    .untilAsserted(() ->
+                            assertThat(check("/healthz")).as(sidecar::output).isZero());
             assertThat(check("/readyz")).as("without a node").isNotZero();
         }
     }

@@ -1,6 +1,5 @@
 package dev.rafthttp.system.dist;
 
-import dev.rafthttp.testkit.Command;
 import static dev.rafthttp.fixture.TestCa.certFile;
 import static dev.rafthttp.fixture.TestCa.keyFile;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.RawConnection;
 import dev.rafthttp.tls.PeerTls;
@@ -62,8 +62,15 @@ class ProductionConfigIT {
     private int probeAs(String host) throws IOException {
         PeerTls client = ca.mutual(directory, host, host);
         return Command.of(
-                        "curl", "-sSf", "--cacert", client.trustedCaFile().orElseThrow(), "--cert", certFile(client),
-                        "--key", keyFile(client), "https://" + peerPort.getAuthority() + "/raft/probing")
+                        "curl",
+                        "-sSf",
+                        "--cacert",
+                        client.trustedCaFile().orElseThrow(),
+                        "--cert",
+                        certFile(client),
+                        "--key",
+                        keyFile(client),
+                        "https://" + peerPort.getAuthority() + "/raft/probing")
                 .run()
                 .status();
     }

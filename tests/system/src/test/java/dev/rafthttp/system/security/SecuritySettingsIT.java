@@ -224,8 +224,10 @@ class SecuritySettingsIT {
 
     @Test
     void shouldRejectUnenforceableSettings() {
-        PeerTls serverOnly =
-                PeerTls.builder().certificate(certFile(own), keyFile(own)).allowUnauthenticatedClients().build();
+        PeerTls serverOnly = PeerTls.builder()
+                .certificate(certFile(own), keyFile(own))
+                .allowUnauthenticatedClients()
+                .build();
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(A, Relays.CLUSTER);
 
         assertThatThrownBy(() -> builder.tls(serverOnly.toBuilder()
@@ -290,7 +292,8 @@ class SecuritySettingsIT {
             case SERVER_TLS_MOUNTED_WITHOUT_TLS ->
                 mount(
                         member().tls(PeerTls.builder()
-                                .certificate(certFile(own), keyFile(own)).allowUnauthenticatedClients()
+                                .certificate(certFile(own), keyFile(own))
+                                .allowUnauthenticatedClients()
                                 .build()),
                         Optional.empty());
             case CONTEXT_MOUNTED_WITHOUT_TLS -> mount(member().sslContext(context, true), Optional.empty());
