@@ -110,8 +110,8 @@ public final class Main {
 
     private static List<Object> commands(PrintStream out, PrintStream err, CountDownLatch stop, WarmUp warmUp) {
         return List.of(
-                new SidecarCommand(stop, warmUp),
-                new RelayCommand(stop),
+                new SidecarCommand(out, stop, warmUp),
+                new RelayCommand(out, stop),
                 new TestClusterCommand(out, err, stop, warmUp),
                 new AttachCommand(System.in, out, err, stop),
                 new StatusCommand(out),

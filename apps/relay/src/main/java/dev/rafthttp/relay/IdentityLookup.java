@@ -59,7 +59,7 @@ public record IdentityLookup(
      * @throws dev.rafthttp.admin.state.StateFileException if the state is unreadable or belongs to another relay
      */
     public Optional<Identity> await(CountDownLatch stop) throws InterruptedException {
-        Optional<Identity> saved = new ClusterFile(stateDir).identity(local, cluster);
+        Optional<Identity> saved = saved();
         if (saved.isPresent()) {
             return saved;
         }
@@ -80,6 +80,11 @@ public record IdentityLookup(
             } while (!stop.await(RETRY_DELAY.toMillis(), TimeUnit.MILLISECONDS));
             return Optional.empty();
         }
+    }
+
+    /** Returns the identity in the state directory, if there is one. */
+    public Optional<Identity> saved() {
+        return new ClusterFile(stateDir).identity(local, cluster);
     }
 
     private Identity lookUp(MemberListClient client) throws RetryableException {

@@ -149,12 +149,7 @@ final class Membership {
      * @throws CannotRunException if a frontend cannot be bound, or the heap is too small for the members
      */
     synchronized void start() {
-        try {
-            proxies.checkPeerLimit(all());
-        } catch (IllegalStateException e) {
-            throw new CannotRunException(
-                    "cannot relay traffic for " + LogText.count(all().size(), "member") + ": " + e.getMessage(), e);
-        }
+        checkPeerLimit();
         if (isNewlyLearned) {
             all().forEach(this::checkScheme);
             learned.orElseThrow().write(topology, state.learned());
@@ -163,6 +158,16 @@ final class Membership {
         state.changes.removed().forEach(id -> proxies.remove(Removal.byApi(id)));
         proxies.start(state.members.values());
         all().forEach(member -> plainPorts.check(topology.listens(member)));
+    }
+
+    /** @throws CannotRunException if the heap is too small for the initial members */
+    void checkPeerLimit() {
+        try {
+            proxies.checkPeerLimit(all());
+        } catch (IllegalStateException e) {
+            throw new CannotRunException(
+                    "cannot relay traffic for " + LogText.count(all().size(), "member") + ": " + e.getMessage(), e);
+        }
     }
 
     private void checkScheme(RelayMember member) {

@@ -20,7 +20,6 @@ import dev.rafthttp.relay.proxy.TargetVerifier;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
-import dev.rafthttp.spi.FileSnapshotStore;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
@@ -62,11 +61,25 @@ public final class Relay implements Service {
     }
 
     /** @param instruments created for the topology's local member, if it has one */
-    public Relay(RelayOptions initialOptions, Instruments instruments) {
+    public Relay(RelayOptions options, Instruments instruments) {
+        this(
+                options,
+                instruments,
+                new Directories("the relay for cluster " + options.topology().cluster()));
+    }
+
+    /** Throws what creating and starting a relay would, but binds, locks and changes nothing. */
+    public static void check(RelayOptions options, Instruments instruments) {
+        try (Relay relay = new Relay(options, instruments, Directories.dryRun())) {
+            relay.membership.checkPeerLimit();
+            relay.proxies.prepare(relay.membership.all());
+        }
+    }
+
+    private Relay(RelayOptions initialOptions, Instruments instruments, Directories directories) {
         options = initialOptions.withTopology(
                 initialOptions.topology().withMemberNames(id -> names.getOrDefault(id, id.toString())));
-        directories =
-                new Directories("the relay for cluster " + options.topology().cluster());
+        this.directories = directories;
 
         traffic = new Traffic(instruments);
         Topology topology = options.topology();
@@ -118,8 +131,7 @@ public final class Relay implements Service {
         Storage storage = options.storage();
         try {
             directories.lock(Directories.STATE_DIR, storage.stateDir());
-            return new StagingDirectory(new FileSnapshotStore(
-                    directories.lock(Directories.SNAPSHOT_DIR, storage.snapshotDir()), storage.snapshotQuota()));
+            return new StagingDirectory(directories.openSnapshots(storage.snapshotDir(), storage.snapshotQuota()));
         } catch (RuntimeException e) {
             directories.close();
             throw e instanceof UncheckedIOException ? new CannotRunException(String.valueOf(e.getMessage()), e) : e;

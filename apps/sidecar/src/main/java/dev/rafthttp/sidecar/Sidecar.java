@@ -35,7 +35,6 @@ import dev.rafthttp.sidecar.session.OutgoingSnapshots;
 import dev.rafthttp.sidecar.session.SessionApi;
 import dev.rafthttp.sidecar.session.SessionNode;
 import dev.rafthttp.sidecar.session.SessionThreads;
-import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.UncheckedIOException;
@@ -114,9 +113,13 @@ public final class Sidecar implements Service {
                 new Environment(
                         clock,
                         Optional.empty(),
-                        directories -> new FileSnapshotStore(
-                                directories.lock(Directories.SNAPSHOT_DIR, options.snapshotDir()),
-                                options.snapshotQuota())));
+                        directories -> directories.openSnapshots(options.snapshotDir(), options.snapshotQuota())));
+    }
+
+    /** Throws what the constructor would, but locks and changes nothing. */
+    public static void check(SidecarOptions options, Instruments instruments) {
+        SnapshotReceiver none = Directories.dryRun().openSnapshots(options.snapshotDir(), options.snapshotQuota());
+        new Sidecar(options, instruments, new Environment(System::nanoTime, Optional.empty(), any -> none)).kill();
     }
 
     Sidecar(SidecarOptions options, Instruments instruments, Environment environment) {

@@ -3,12 +3,12 @@ package dev.rafthttp.sidecar;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
-import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.TransportSettings;
+import dev.rafthttp.admin.state.NoSnapshots;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
@@ -27,7 +27,6 @@ import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.net.URI;
 import java.nio.channels.SocketChannel;
-import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -35,9 +34,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
-import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpStatus;
@@ -94,7 +90,7 @@ public final class WarmUpExchange implements AutoCloseable {
 
     Node start(long id, long peer) throws IOException {
         SidecarOptions.Self self = new SidecarOptions.Self(new MemberId(id), List.of(ANY_PORT), List.of());
-        SnapshotReceiver snapshots = new NoSnapshots(Path.of(UUID.randomUUID().toString()));
+        SnapshotReceiver snapshots = new NoSnapshots();
         SidecarOptions options = new SidecarOptions(
                 new SidecarOptions.Cluster(cluster, self, List.of(), Map.of(), Dialect.PUSH, ServerVersion.DEFAULT),
                 TransportSettings.DEFAULT.with(
@@ -138,15 +134,6 @@ public final class WarmUpExchange implements AutoCloseable {
             throw new HttpException.RuntimeException(HttpStatus.FORBIDDEN_403);
         }
         return request;
-    }
-
-    /** @param directory does not exist, and is never created because the exchange sends no snapshot */
-    private record NoSnapshots(Path directory) implements SnapshotReceiver {
-        @Override
-        public CompletionStage<Void> receive(
-                Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft) throws IOException {
-            throw new IOException("a temporary sidecar stores no snapshots");
-        }
     }
 
     private static void addPeer(Node node, Node peer) throws IOException {

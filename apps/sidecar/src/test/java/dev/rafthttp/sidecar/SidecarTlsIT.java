@@ -101,7 +101,10 @@ class SidecarTlsIT extends SidecarPair {
                 PeerTls.trustOnly(ofB.trustedCaFile().orElseThrow())));
         b(Sidecars.withTls(
                 Sidecars.options(Sidecars.B, secureB, Sidecars.A, peerA, nodeB, directory, Optional.empty()),
-                PeerTls.builder().certificate(certFile(ofB), keyFile(ofB)).allowUnauthenticatedClients().build()));
+                PeerTls.builder()
+                        .certificate(certFile(ofB), keyFile(ofB))
+                        .allowUnauthenticatedClients()
+                        .build()));
 
         awaitStreams(nodeA);
         awaitStreams(nodeB);

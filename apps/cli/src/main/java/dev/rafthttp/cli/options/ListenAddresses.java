@@ -5,6 +5,7 @@ import dev.rafthttp.admin.config.LocalAddresses;
 import dev.rafthttp.admin.http.CannotListenException;
 import java.net.URI;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /** Tracks a command's listen URLs and their options, to detect duplicates and forwarding loops before binding. */
@@ -19,6 +20,11 @@ public final class ListenAddresses {
             }
         });
         options.put(url, option);
+    }
+
+    /** Returns the registered URLs. */
+    List<URI> urls() {
+        return List.copyOf(options.keySet());
     }
 
     /**

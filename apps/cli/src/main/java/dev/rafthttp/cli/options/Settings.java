@@ -52,7 +52,10 @@ final class Settings implements IDefaultValueProvider {
 
     @Override
     public @Nullable String defaultValue(ArgSpec argument) {
-        if (!(argument instanceof OptionSpec option) || option.usageHelp() || option.versionHelp()) {
+        if (!(argument instanceof OptionSpec option)
+                || option.usageHelp()
+                || option.versionHelp()
+                || isDryRun(option)) {
             return null;
         }
         String value = valueOf(key(option));
@@ -83,6 +86,7 @@ final class Settings implements IDefaultValueProvider {
                 ? Stream.of(command)
                 : allCommands.get().stream().map(CommandLine::getCommandSpec);
         Set<String> keys = owners.flatMap(owner -> owner.options().stream())
+                .filter(option -> !isDryRun(option))
                 .map(Settings::key)
                 .collect(Collectors.toSet());
         file.checkKeys(keys);
@@ -95,6 +99,11 @@ final class Settings implements IDefaultValueProvider {
                 warnings.accept("ignoring unrecognized environment variable " + name);
             }
         });
+    }
+
+    /** Only the command line may ask for a dry run. Otherwise a forgotten setting would keep a service from running. */
+    private static boolean isDryRun(OptionSpec option) {
+        return option.longestName().equals(ServiceCommand.CHECK_CONFIG);
     }
 
     private static String key(OptionSpec option) {

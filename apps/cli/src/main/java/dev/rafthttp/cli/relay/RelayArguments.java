@@ -177,6 +177,7 @@ final class RelayArguments {
             Optional<Identity> derived,
             IdentityLookup lookup,
             Duration grace,
+            Storage storage,
             Function<Identity, RelayOptions> options) {}
 
     /**
@@ -216,6 +217,7 @@ final class RelayArguments {
                 derived,
                 new IdentityLookup(discovery, local, Optional.ofNullable(cluster.id), tls, proxy, storage.stateDir()),
                 transport.grace(),
+                storage,
                 identity -> new RelayOptions(
                         new Topology(
                                 identity.cluster(),

@@ -1,6 +1,7 @@
 package dev.rafthttp.cli.relay;
 
 import dev.rafthttp.admin.config.Service;
+import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.ListenAddresses;
@@ -9,6 +10,9 @@ import dev.rafthttp.cli.options.ServiceCommand;
 import dev.rafthttp.relay.Identity;
 import dev.rafthttp.relay.PendingRelay;
 import dev.rafthttp.relay.Relay;
+import dev.rafthttp.relay.RelayOptions;
+import java.io.PrintStream;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Function;
@@ -37,14 +41,31 @@ public final class RelayCommand extends ServiceCommand {
     private final LogOptions log = new LogOptions();
 
     /** @param stop counted down to stop the command */
-    public RelayCommand(CountDownLatch stop) {
-        super(stop);
+    public RelayCommand(PrintStream out, CountDownLatch stop) {
+        super(out, stop);
+    }
+
+    @Override
+    protected List<String> check(ListenAddresses listeners) {
+        RelayArguments.Plan plan = arguments.plan(listeners);
+        startLog(log);
+        Optional<RelayOptions> options = plan.derived().or(plan.lookup()::saved).map(plan.options());
+        if (options.isPresent()) {
+            Relay.check(
+                    options.get(),
+                    arguments.testing().instruments(options.get().topology().local()));
+            return List.of("whether the members' frontend addresses can be bound");
+        }
+        Directories.dryRun().lock(Directories.STATE_DIR, plan.storage().stateDir());
+        Directories.dryRun().lock(Directories.SNAPSHOT_DIR, plan.storage().snapshotDir());
+        return List.of("everything that depends on the members, because "
+                + plan.storage().stateDir() + " has no saved cluster");
     }
 
     @Override
     protected Optional<Service> create(ListenAddresses listeners) {
         RelayArguments.Plan plan = arguments.plan(listeners);
-        log.apply();
+        startLog(log);
         Function<Identity, Relay> relay = plan.options()
                 .andThen(options -> new Relay(
                         options,

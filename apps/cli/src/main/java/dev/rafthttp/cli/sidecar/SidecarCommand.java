@@ -10,6 +10,8 @@ import dev.rafthttp.cli.options.ServiceCommand;
 import dev.rafthttp.sidecar.Sidecar;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.peers.MemberNames;
+import java.io.PrintStream;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import picocli.CommandLine.Command;
@@ -42,21 +44,33 @@ public final class SidecarCommand extends ServiceCommand {
 
     /** @param stop counted down to stop the command */
     public SidecarCommand(CountDownLatch stop) {
-        this(stop, new WarmUp());
+        this(System.out, stop, new WarmUp());
     }
 
     /** @param warmUp awaited before the sidecar starts */
-    public SidecarCommand(CountDownLatch stop, WarmUp warmUp) {
-        super(stop);
+    public SidecarCommand(PrintStream out, CountDownLatch stop, WarmUp warmUp) {
+        super(out, stop);
         this.warmUp = warmUp;
     }
 
     @Override
-    protected Optional<Service> create(ListenAddresses listeners) throws InterruptedException {
+    protected List<String> check(ListenAddresses listeners) {
+        SidecarOptions options = configure(listeners);
+        Sidecar.check(options, arguments.testing().instruments(Optional.of(options.member())));
+        return List.of("whether the node can connect, and the peers that it sets");
+    }
+
+    private SidecarOptions configure(ListenAddresses listeners) {
         SidecarOptions options = arguments.options(listeners);
-        log.apply();
+        startLog(log);
         // The sidecar logs its peers before it can be asked for their names.
         Logs.nameMembers(new MemberNames(options.cluster().names())::find);
+        return options;
+    }
+
+    @Override
+    protected Optional<Service> create(ListenAddresses listeners) throws InterruptedException {
+        SidecarOptions options = configure(listeners);
         arguments.peerTls().ifPresent(warmUp::include);
         if (!warmUp.await(stop)) {
             return Optional.empty();

@@ -1,6 +1,7 @@
 package dev.rafthttp.cli.sidecar;
 
 import dev.rafthttp.cli.options.Logs;
+import dev.rafthttp.cli.options.ServiceCommand;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.CgroupLimit;
 import dev.rafthttp.sidecar.WarmUpExchange;
@@ -45,7 +46,8 @@ public final class WarmUp implements AutoCloseable {
     /** Starts the warm-up if the command line runs sidecars. */
     public void startFor(List<String> args) {
         if (args.stream().limit(1).anyMatch(List.of(SidecarCommand.NAME, TestClusterCommand.NAME)::contains)
-                && args.stream().noneMatch(List.of("-h", "--help", "--version")::contains)) {
+                && args.stream()
+                        .noneMatch(List.of("-h", "--help", "--version", ServiceCommand.CHECK_CONFIG)::contains)) {
             start(WarmUpExchange::run);
         }
     }

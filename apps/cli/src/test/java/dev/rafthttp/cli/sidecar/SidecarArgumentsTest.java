@@ -214,8 +214,14 @@ class SidecarArgumentsTest {
                 + keyFile(files);
 
         assertThat(error("$LAB_TLS $MUTUAL" + plain)).contains(host, "use https", "set --node-allow-plaintext");
-        assertThat(parse("$LAB_TLS $MUTUAL --node-allow-plaintext" + plain).api().tls()).isEmpty();
-        assertThat(parse("$LAB_TLS $MUTUAL --listen-metrics-urls=http://0.0.0.0:1" + secure).api().tls()).isPresent();
+        assertThat(parse("$LAB_TLS $MUTUAL --node-allow-plaintext" + plain)
+                        .api()
+                        .tls())
+                .isEmpty();
+        assertThat(parse("$LAB_TLS $MUTUAL --listen-metrics-urls=http://0.0.0.0:1" + secure)
+                        .api()
+                        .tls())
+                .isPresent();
         assertThat(parse("$LAB" + plain).api().tls()).isEmpty();
     }
 

@@ -217,17 +217,19 @@ public final class MemberProxies implements AutoCloseable {
      */
     public synchronized void start(Collection<RelayMember> members) {
         try {
-            for (RelayMember member : members) {
-                create(member).bind();
-            }
-            for (MemberProxy proxy : proxies.values()) {
-                members.forEach(proxy::putPeer);
-                proxy.start();
-            }
+            prepare(members);
+            proxies.values().forEach(MemberProxy::bind);
+            proxies.values().forEach(MemberProxy::start);
         } catch (Throwable e) {
             close();
             throw e;
         }
+    }
+
+    /** Creates a proxy for each member, which validates its settings, without binding or dialing. */
+    public synchronized void prepare(Collection<RelayMember> members) {
+        members.forEach(this::create);
+        proxies.values().forEach(proxy -> members.forEach(proxy::putPeer));
     }
 
     private MemberProxy create(RelayMember member) {

@@ -2,6 +2,8 @@ package dev.rafthttp.admin.state;
 
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.internal.log.Failures;
+import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -28,6 +30,7 @@ public final class Directories implements AutoCloseable {
     public static final String SNAPSHOT_DIR = "--snapshot-dir";
 
     private final String holder;
+    private final boolean isDryRun;
     private final List<DirectoryLock> locks = new ArrayList<>();
 
     /** Newly created directories, children before parents. Cleared once the command has started. */
@@ -35,7 +38,17 @@ public final class Directories implements AutoCloseable {
 
     /** @param holder the command name, reported to other processes that try to lock the same directory */
     public Directories(String holder) {
+        this(holder, false);
+    }
+
+    private Directories(String holder, boolean isDryRun) {
         this.holder = holder;
+        this.isDryRun = isDryRun;
+    }
+
+    /** Returns an instance that only checks the permissions, and neither locks nor changes anything. */
+    public static Directories dryRun() {
+        return new Directories("a dry run", true);
     }
 
     /** Returns the default directory for a member or cluster: {@code ./ID.rafthttp/NAME}. */
@@ -52,6 +65,10 @@ public final class Directories implements AutoCloseable {
      */
     public Path lock(String option, Path directory) {
         try {
+            if (isDryRun) {
+                DirectoryLock.checkPermissions(directory.toAbsolutePath());
+                return directory;
+            }
             for (DirectoryLock lock : locks) {
                 if (Files.isDirectory(directory) && lock.directory().equals(directory.toRealPath())) {
                     return lock.directory();
@@ -69,6 +86,12 @@ public final class Directories implements AutoCloseable {
                     option + " \"" + directory + "\": cannot create or write to the directory: " + Failures.brief(e),
                     e);
         }
+    }
+
+    /** {@linkplain #lock Locks} the snapshot directory, and opens its store. */
+    public SnapshotReceiver openSnapshots(Path directory, long quota) {
+        Path locked = lock(SNAPSHOT_DIR, directory);
+        return isDryRun ? new NoSnapshots() : new FileSnapshotStore(locked, quota);
     }
 
     private void noteMissing(Path directory) {

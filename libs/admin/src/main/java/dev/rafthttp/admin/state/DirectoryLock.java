@@ -6,6 +6,10 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessMode;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
@@ -54,6 +58,22 @@ final class DirectoryLock implements AutoCloseable {
         } catch (IOException | RuntimeException e) {
             HELD.remove(real);
             throw e;
+        }
+    }
+
+    /** Throws if this user could not create the directory, or the lock file in it. Opens no file. */
+    static void checkPermissions(Path absolute) throws IOException {
+        Path existing = absolute;
+        while (!Files.exists(existing, LinkOption.NOFOLLOW_LINKS) && existing.getParent() != null) {
+            existing = existing.getParent();
+        }
+        if (!Files.isDirectory(existing)) {
+            throw new NotDirectoryException(existing.toString());
+        }
+        var files = absolute.getFileSystem().provider();
+        files.checkAccess(existing, AccessMode.WRITE, AccessMode.EXECUTE);
+        if (Files.exists(absolute.resolve(NAME))) {
+            files.checkAccess(absolute.resolve(NAME), AccessMode.READ, AccessMode.WRITE);
         }
     }
 
