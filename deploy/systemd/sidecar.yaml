@@ -16,7 +16,8 @@ peer-key-file: /etc/rafthttp/member.key
 # Whoever has a certificate from this CA may join, so use a CA that signs only for this cluster.
 peer-trusted-ca-file: /etc/rafthttp/ca.pem
 # Admits only certificates that are valid for one of these hosts, which includes a wildcard such as *.example.com. The
-# list is read at the start: before a member joins, add its host on every sidecar, and restart them one at a time.
+# list is read at the start: before a member joins, add its host on every sidecar. Restart them one at a time, and let
+# each member catch up before the next.
 peer-cert-allowed-hostname: raft-a.example.com,raft-b.example.com,raft-c.example.com
 
 # The API, to which the Raft node connects. Whoever has the token can act as this member, so give it only to the node.
