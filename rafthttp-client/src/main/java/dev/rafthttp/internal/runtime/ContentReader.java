@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.runtime;
 
+import dev.rafthttp.internal.concurrent.ContextLoader;
 import dev.rafthttp.internal.concurrent.IoThread;
 import dev.rafthttp.internal.concurrent.Yielder;
 import java.nio.ByteBuffer;
@@ -36,7 +37,7 @@ public final class ContentReader {
     private final Executor executor;
     private final Sink sink;
     private final boolean readsOnlyInCallbacks;
-    private final Runnable available = Invocable.from(InvocationType.NON_BLOCKING, this::readAvailable);
+    private final Runnable available = this::readAvailable;
     private final Runnable rest = this::readRest;
     private final AtomicReference<State> state = new AtomicReference<>(State.READING);
     private final Yielder yielder = new Yielder();
@@ -115,7 +116,16 @@ public final class ContentReader {
 
     /** Starts reading, and sends {@code 100 Continue} if the sender expects it. Must be called only once. */
     public void start() {
-        source.demand(available);
+        demand();
+    }
+
+    private void demand() {
+        Thread caller = Thread.currentThread();
+        // Jetty may call back on this thread, with the class loader of the servlet context that we are mounted on.
+        Runnable onCaller = ContextLoader.current().wrap(available);
+        source.demand(Invocable.from(
+                InvocationType.NON_BLOCKING,
+                () -> (caller.equals(Thread.currentThread()) ? onCaller : available).run()));
     }
 
     /**
@@ -162,7 +172,7 @@ public final class ContentReader {
                 Content.Chunk chunk = pending == null && mayReadSource ? source.read() : pending;
                 if (chunk == null) {
                     if (sink.drained()) {
-                        source.demand(available);
+                        demand();
                         return;
                     }
                     if (tryPark()) {

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.internal.concurrent.ContextLoader;
 import dev.rafthttp.testkit.ManualExecutor;
 import java.io.EOFException;
 import java.io.IOException;
@@ -273,6 +274,29 @@ class ContentReaderTest {
 
         assertThat(sink.pieces).containsExactly(10);
         assertThat(sink.failures).containsExactly(lost);
+    }
+
+    @Test
+    void shouldKeepCallersContextLoaderWhenSourceCallsBackWithAnother() {
+        List<ContextLoader> seen = new ArrayList<>();
+        ContentReader.Sink recording = new ContentReader.Sink() {
+            @Override
+            public boolean bytes(ByteBuffer bytes) {
+                return seen.add(ContextLoader.current());
+            }
+
+            @Override
+            public void end() {}
+
+            @Override
+            public void failed(Throwable cause) {}
+        };
+        new ContentReader(source, pool, recording).start();
+        source.add(1, true);
+
+        new ContextLoader(null).wrap(source::arrive).run();
+
+        assertThat(seen).containsExactly(ContextLoader.current());
     }
 
     /** The sink declines each chunk once, and another thread immediately resumes the reader. */
