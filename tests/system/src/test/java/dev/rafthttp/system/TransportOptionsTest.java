@@ -130,7 +130,9 @@ class TransportOptionsTest {
         assertThat(transport("$LAB_TLS $CERT $CA --node-allow-unauthenticated-clients")
                         .requiresCertificates())
                 .isTrue();
-        assertThat(transport("$LAB_TLS $CERT").requiresCertificates()).isFalse();
+        assertThat(transport("$LAB_TLS $CERT --peer-allow-unauthenticated-clients")
+                        .requiresCertificates())
+                .isFalse();
         assertThat(transport("$LAB_TLS $CERT $CA --peer-allow-unauthenticated-clients")
                         .tls())
                 .contains(files.toBuilder().allowUnauthenticatedClients().build());

@@ -193,7 +193,7 @@ class RelayArgumentsTest {
         $ALONE --listen-metrics-urls=http://127.0.0.1:21380 | points back to this process
         $LAB $BESIDE $MUTUAL                 | --initial-cluster "http://127.0.0.1:11380": scheme must be https when
         --initial-cluster=a=https://127.0.0.1:1 --targets=a=https://a:2 | https requires --peer-cert-file
-        --initial-cluster=a=https://127.0.0.1:1 --targets=a=http://a:2 $CERT \
+        --initial-cluster=a=https://127.0.0.1:1 --targets=a=http://a:2 $CERT $CA \
             | --targets "http://a:2": scheme must be https
         --local=b --listen-uplink=http://0.0.0.0:2480 --targets=b=http://127.0.0.9:2480 \
             | on http://0.0.0.0:2480 (--listen-uplink)

@@ -320,7 +320,7 @@ class SidecarArgumentsTest {
             | --peer-cert-allowed-cn requires an https listener
         $LAB_TLS $CERT --peer-client-cert-file=a | --peer-client-cert-file requires --peer-client-key-file
         $LAB_TLS $CERT --peer-client-key-file=a | --peer-client-key-file requires --peer-client-cert-file
-        $LAB_TLS $CERT --peer-client-cert-file=a --peer-client-key-file=b \
+        $LAB_TLS $CERT $CA --peer-client-cert-file=a --peer-client-key-file=b \
             | --peer-client-cert-file: client certificate file a does not exist
         $LAB_TLS $CERT --peer-crl-file=a        | --peer-crl-file requires --peer-trusted-ca-file
         $LAB_TLS $CERT --peer-cert-member-name={id} | --peer-cert-member-name requires --peer-trusted-ca-file
@@ -348,7 +348,7 @@ class SidecarArgumentsTest {
     void shouldReportKeyOptionWhenKeyDoesNotMatchCertificate() {
         Path otherKey = keyFile(new TestCa("ca").mutual(directory, "other", "127.0.0.1"));
 
-        assertThat(error("$LAB_TLS --peer-cert-file=" + certFile(files) + " --peer-key-file=" + otherKey))
+        assertThat(error("$LAB_TLS $CA --peer-cert-file=" + certFile(files) + " --peer-key-file=" + otherKey))
                 .startsWith("--peer-key-file: key file " + otherKey + " does not match the certificate");
     }
 
