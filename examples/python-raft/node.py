@@ -38,12 +38,11 @@ EXIT_STOPPED = 3
 class Node(sidecar.Handler):
     """A cluster member. Its state is confined to the event loop."""
 
-    def __init__(self, options, on_applied=lambda index, state: None):
+    def __init__(self, options, on_applied=lambda index, state: None, token_file=None, ca_file=None):
         self.on_applied = on_applied
         self.storage = Storage(options.data)
         self.raft = Raft(options.id, self.storage)
-        self.client = sidecar.Client(options.node, options.id, options.cluster, self,
-                                     token_file=options.node_token_file, tls=options.node_trusted_ca_file)
+        self.client = sidecar.Client(options.node, options.id, options.cluster, self, token_file=token_file, tls=ca_file)
         self.changed = asyncio.Event()  # Set when Raft may have something to persist, send or apply.
         self.tasks = asyncio.TaskGroup()
         self.requests = []  # Client requests that have not been served yet.
@@ -242,7 +241,8 @@ def parse_options():
 
 
 async def serve(options):
-    node, loop = Node(options), asyncio.get_running_loop()
+    node = Node(options, token_file=options.node_token_file, ca_file=options.node_trusted_ca_file)
+    loop = asyncio.get_running_loop()
     loop.add_signal_handler(signal.SIGTERM, node.on_signal)
     loop.add_signal_handler(signal.SIGINT, node.on_signal)
     api.start(options.listen, lambda request: loop.call_soon_threadsafe(node.submit, request))

@@ -61,8 +61,7 @@ class Nodes:
         member = next(each for each in self.cluster.members if each.name == name)
         urls = {f"{each.id:x}": each.peer_url for each in self.cluster.members}
         node = Node(Namespace(id=member.id, cluster=member.cluster, node=member.session_url, members=urls,
-                              data=self.data / name, join=False, node_token_file=None, node_trusted_ca_file=None),
-                    on_applied=report)
+                              data=self.data / name, join=False), on_applied=report)
         self.running[name] = node, asyncio.create_task(node.run())
 
     async def kill(self, name):
