@@ -153,7 +153,7 @@ final class LogFile implements Closeable {
                     required += content.getInt();
                 } else {
                     if (count < required) {
-                        replacement.update(content.array());
+                        replacement.update(content.duplicate());
                     }
                     reader.read(content);
                 }
