@@ -70,6 +70,9 @@
   </dependencies>
 
   <build>
+    <filters>
+      <filter>${project.build.directory}/commit.properties</filter>
+    </filters>
     <resources>
       <resource>
         <directory>src/main/resources</directory>
@@ -97,7 +100,6 @@
               <goal>run</goal>
             </goals>
             <configuration>
-              <exportAntProperties>true</exportAntProperties>
               <target>
                 <!-- As in bin/rafthttp. Naming the Git directory keeps an enclosing repository from answering. -->
                 <exec executable="git" dir="${project.basedir}/../.." outputproperty="rafthttp.commit"
@@ -105,6 +107,7 @@
                   <arg line="--git-dir=.git describe --always --dirty --abbrev=12 --exclude=*"/>
                 </exec>
                 <property name="rafthttp.commit" value=""/>
+                <echo file="${project.build.directory}/commit.properties" message="rafthttp.commit=${rafthttp.commit}"/>
               </target>
             </configuration>
           </execution>
