@@ -9,6 +9,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.TokenFile;
+import dev.rafthttp.admin.config.Version;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.ScriptedOrigin;
 import dev.rafthttp.relay.proxy.RelayMember;
@@ -170,6 +171,8 @@ class RelayApiIT {
                 .isEqualTo(JsonParser.parseString("{\"members\":[{\"id\":\"a\",\"name\":\"member-a\",\"frontend\":[\""
                         + frontend + "\"],\"target\":\"" + target.url() + "\"}]}"));
         JsonObject version = json(request("GET", "/version", ""));
+        assertThat(Optional.ofNullable(version.remove("commit")).map(commit -> commit.getAsString()))
+                .isEqualTo(Version.current().commit());
         assertThat(version.keySet()).containsExactly("etcdserver", "etcdcluster", "rafthttp");
         assertThat(version.get("etcdserver").getAsString()).isEqualTo("3.6.0");
         assertThat(request("GET", "/healthz", "").statusCode()).isEqualTo(200);

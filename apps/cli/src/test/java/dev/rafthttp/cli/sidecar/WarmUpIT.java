@@ -3,6 +3,7 @@ package dev.rafthttp.cli.sidecar;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.admin.config.Version;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
@@ -90,7 +91,10 @@ class WarmUpIT {
                             Files.exists(classes) && Files.readString(classes).contains(".WarmUpExchange "));
 
             assertThat(sidecar.terminate()).isZero();
-            assertThat(outputOf(sidecar)).isEmpty();
+            assertThat(outputOf(sidecar).lines())
+                    .singleElement()
+                    .asString()
+                    .endsWith(Version.current().toString());
         }
     }
 
