@@ -1,7 +1,5 @@
 package dev.rafthttp.microraft;
 
-import io.microraft.RaftNode;
-import io.microraft.RaftNodeStatus;
 import io.microraft.RaftRole;
 import io.microraft.impl.RaftNodeImpl;
 import io.microraft.impl.log.RaftLog;
@@ -10,7 +8,6 @@ import io.microraft.model.message.AppendEntriesRequest;
 import io.microraft.model.message.InstallSnapshotRequest;
 import io.microraft.model.message.RaftMessage;
 import io.microraft.report.RaftTerm;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,8 +38,8 @@ final class CatchUp {
      */
     private record Goal(int term, long index) {}
 
-    CatchUp(RaftNode node) {
-        raft = (RaftNodeImpl) node;
+    CatchUp(RaftNodeImpl raft) {
+        this.raft = raft;
     }
 
     boolean isDone() {
@@ -51,7 +48,7 @@ final class CatchUp {
         return current.getLeaderEndpoint() != null
                 && last.term == current.getTerm()
                 && last.equals(reached)
-                && !isTerminated();
+                && !Nodes.isTerminated(raft);
     }
 
     /** Delivers a message to the node, without blocking. */
@@ -66,7 +63,7 @@ final class CatchUp {
         if (!isDone()) {
             update();
             if (message instanceof AppendEntriesRequest append) {
-                execute(() -> reportIfLogWasLost(append));
+                Nodes.execute(raft, () -> reportIfLogWasLost(append));
             }
         }
     }
@@ -81,7 +78,7 @@ final class CatchUp {
 
     /** Compares the node with its goal after the tasks that are already queued, without blocking. */
     void update() {
-        execute(() -> {
+        Nodes.execute(raft, () -> {
             RaftState state = raft.state();
             if (state.role() == RaftRole.LEADER) {
                 goal.updateAndGet(last -> last.term > state.term() ? last : new Goal(state.term(), 0));
@@ -111,30 +108,12 @@ final class CatchUp {
                 && reportedTerm != state.term()) {
             reportedTerm = state.term();
             LOG.error(
-                    "member {} cannot catch up because its log was lost: it acknowledged entry {} to leader {}, but its"
-                            + " log ends at {}; restart it with its original store, or replace it with a new member",
-                    raft.getLocalEndpoint(),
+                    "{} cannot catch up because its log was lost: it acknowledged entry {} to leader {}, but its"
+                            + " log ends at {}; restart it with its original store, or replace it under a new ID",
+                    Nodes.nameOf(raft),
                     append.getPreviousLogIndex(),
                     append.getSender(),
                     lastIndex);
         }
-    }
-
-    private void execute(Runnable task) {
-        try {
-            raft.getExecutor().execute(() -> {
-                if (!isTerminated()) {
-                    task.run();
-                }
-            });
-        } catch (RejectedExecutionException e) {
-            if (!isTerminated()) {
-                throw e;
-            }
-        }
-    }
-
-    private boolean isTerminated() {
-        return RaftNodeStatus.isTerminal(raft.getStatus());
     }
 }

@@ -73,14 +73,20 @@ final class ChunkUploads {
         this.transport = transport;
     }
 
-    /** Sends an install request together with its snapshot chunk. Does not block. */
-    void send(RaftEndpoint to, InstallSnapshotRequest request, SnapshotChunk chunk) throws IOException {
+    /**
+     * Sends an install request together with its snapshot chunk. Does not block.
+     *
+     * @param maxMessageBytes the recipient's message size limit, above which even a small chunk is uploaded
+     */
+    void send(RaftEndpoint to, InstallSnapshotRequest request, SnapshotChunk chunk, long maxMessageBytes)
+            throws IOException {
         Key key = new Key(request.getTerm(), chunk.getIndex(), chunk.getSnapshotChunkIndex());
         if (isInFlight(to, key)) {
             return;
         }
         Message message = mapping.write(to, request);
-        if (message.getSnapshot().getData().size() < LARGE_BYTES) {
+        if (message.getSnapshot().getData().size() < LARGE_BYTES
+                && message.getSerializedSize() + ToRaftpb.FRAMING_BYTES <= maxMessageBytes) {
             transport.send(wrap.apply(message));
             return;
         }

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupPeers {
     private final MemberEndpoint local;
+    private final ManagedLink link;
     private final Map<MemberId, Added> added = new ConcurrentHashMap<>();
     private final Set<MemberId> removed = ConcurrentHashMap.newKeySet();
     private Set<RaftEndpoint> members = Set.of();
@@ -25,25 +26,23 @@ final class GroupPeers {
 
     private record Added(MemberEndpoint member, boolean isLearner) {}
 
-    GroupPeers(MemberEndpoint local) {
+    /** Adds the initial members as peers. */
+    GroupPeers(MemberEndpoint local, Collection<MemberEndpoint> initial, ManagedLink link) {
         this.local = local;
-    }
-
-    /** Adds the initial members. Must be called before the node starts. */
-    void begin(Collection<RaftEndpoint> initial, ManagedLink link) {
+        this.link = link;
         members = Set.copyOf(initial);
         committed = members;
-        initial.forEach(member -> add(member, link));
+        initial.forEach(this::add);
     }
 
     /** Adds an endpoint as a peer if it has URLs and is not a peer yet. */
-    void add(RaftEndpoint endpoint, ManagedLink link) {
+    void add(RaftEndpoint endpoint) {
         if (endpoint instanceof MemberEndpoint member && !added.containsKey(member.id())) {
-            put(member, false, link);
+            put(member, false);
         }
     }
 
-    private void put(MemberEndpoint member, boolean isLearner, ManagedLink link) {
+    private void put(MemberEndpoint member, boolean isLearner) {
         Added known = added.get(member.id());
         Added peer = new Added(known == null ? member : known.member, isLearner);
         // The log never records a move. Its URLs would cut this member off from a leader that has moved since.
@@ -56,7 +55,7 @@ final class GroupPeers {
         }
     }
 
-    void follow(RaftNodeReport report, ManagedLink link) {
+    void follow(RaftNodeReport report) {
         RaftEndpoint newLeader = report.getTerm().getLeaderEndpoint();
         Set<RaftEndpoint> nowCommitted =
                 new HashSet<>(report.getCommittedMembers().getMembers());
@@ -80,7 +79,7 @@ final class GroupPeers {
             removed.stream().filter(id -> !id.equals(local.id())).forEach(link::forgetPeer);
         }
         Collection<RaftEndpoint> voters = report.getEffectiveMembers().getVotingMembers();
-        now.forEach(member -> put((MemberEndpoint) member, !voters.contains(member), link));
+        now.forEach(member -> put((MemberEndpoint) member, !voters.contains(member)));
         // A leader that has removed itself remains a peer until it steps down.
         if (newLeader != null && members.contains(newLeader)) {
             now.add(newLeader);

@@ -10,34 +10,50 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The builder options that select and configure the library or a sidecar. Not thread-safe. */
+/** The builder options that select and configure the library, a sidecar or a custom link. Not thread-safe. */
 final class LinkOptions {
     private final ClusterId cluster;
     private final MemberEndpoint local;
     private final List<MemberEndpoint> members;
+    private Consumer<JettyRaftTransport.Builder> transportDefaults = options -> {};
     private @Nullable Consumer<JettyRaftTransport.Builder> listen;
     private @Nullable Consumer<JettyRaftTransport.Builder> transport;
     private @Nullable Path uploadDirectory;
     private @Nullable Supplier<SidecarClient.Builder> sidecar;
+    private @Nullable Function<RaftCallback, PeerLink> custom;
 
-    /**
-     * The member's side of a link.
-     *
-     * @param transportDefaults applied before the user's transport options
-     */
-    record Owner(
-            RaftCallback callback,
-            Consumer<JettyRaftTransport.Builder> transportDefaults,
-            Runnable draining,
-            Consumer<RaftTransportException> clientFailed) {}
+    /** The member's side of a link. */
+    record Owner(RaftCallback callback, Runnable draining, Consumer<RaftTransportException> clientFailed) {}
 
     LinkOptions(ClusterId cluster, MemberEndpoint local, List<MemberEndpoint> members) {
         this.cluster = cluster;
         this.local = local;
         this.members = members;
+    }
+
+    ClusterId cluster() {
+        return cluster;
+    }
+
+    MemberEndpoint local() {
+        return local;
+    }
+
+    List<MemberEndpoint> members() {
+        return members;
+    }
+
+    /** Sets the options that are applied before the application's. */
+    void transportDefaults(Consumer<JettyRaftTransport.Builder> options) {
+        transportDefaults = options;
+    }
+
+    void custom(Function<RaftCallback, PeerLink> factory) {
+        custom = factory;
     }
 
     void listen(String host, int port) {
@@ -68,15 +84,15 @@ final class LinkOptions {
         }
     }
 
-    void requireUnused() {
-        rejectTransportOptions("a custom link");
-        if (sidecar != null) {
-            throw new IllegalArgumentException("a sidecar cannot be combined with a custom link");
-        }
-    }
-
     /** Returns an unstarted link without peers. */
-    ManagedLink build(Owner owner) {
+    PeerLink build(Owner owner) {
+        if (custom != null) {
+            rejectTransportOptions("a custom link");
+            if (sidecar != null) {
+                throw new IllegalArgumentException("a sidecar cannot be combined with a custom link");
+            }
+            return custom.apply(owner.callback);
+        }
         if (sidecar != null) {
             rejectTransportOptions("a sidecar; use the sidecar's options instead");
             return SidecarLink.of(sidecar.get(), owner);
@@ -88,7 +104,7 @@ final class LinkOptions {
             JettyRaftTransport.Builder options = JettyRaftTransport.builder(local.id(), cluster)
                     .advertisedUrls(local.urls())
                     .snapshotReceiver(uploads);
-            owner.transportDefaults.accept(options);
+            transportDefaults.accept(options);
             if (listen == null) {
                 local.urls().stream().map(UrlHost::of).forEach(url -> options.listen(url.name(), url.port()));
             } else {

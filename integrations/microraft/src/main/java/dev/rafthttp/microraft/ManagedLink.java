@@ -2,15 +2,12 @@ package dev.rafthttp.microraft;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
-import dev.rafthttp.raftpb.Message;
 
 /**
  * A transport whose peers the member manages. It changes them one at a time, because {@link RaftTransport#setPeers}
  * knows no learners, and would drop the members whose URLs are configured elsewhere. No method blocks.
  */
-interface ManagedLink extends PeerLink {
-    RaftTransport transport();
-
+interface ManagedLink extends LibraryLink {
     /** Adds a member, which may be the local one, or changes whether it is a learner. */
     void addPeer(MemberEndpoint member, boolean isLearner);
 
@@ -19,19 +16,4 @@ interface ManagedLink extends PeerLink {
 
     /** Disconnects from a member. The callback's {@code isIdRemoved} decides anew whether it is told to stop. */
     void forgetPeer(MemberId id);
-
-    @Override
-    default void start() {
-        transport().start();
-    }
-
-    @Override
-    default void send(Message message) {
-        transport().send(message);
-    }
-
-    @Override
-    default void close() {
-        transport().close();
-    }
 }

@@ -3,9 +3,7 @@ package dev.rafthttp.microraft;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecarclient.SidecarClient;
@@ -21,38 +19,37 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A member that hosts replicas of many MicroRaft groups on one transport or {@linkplain Builder#sidecar(URI) sidecar}
- * and a few shared threads. Thread-safe.
+ * and a shared pool of threads. Thread-safe.
  *
  * <pre>{@code
  * MicroRaftGroups groups = MicroRaftGroups.builder(cluster, local, members).build(operations);
- * groups.start();
  * RaftNode node = groups.add(7, ReplicaStorage.durable(store, restoredState), raft -> raft
  *         .setLocalEndpoint(local).setInitialGroupMembers(replicas).setStateMachine(stateMachine)).join();
+ * groups.start();
  * }</pre>
  *
  * <p>Members outlive groups, so peers are independent of group membership; see {@link #addPeer}. The
  * endpoints within a group are {@link MemberEndpoint}s with replica IDs, and need no URLs.
  */
 public final class MicroRaftGroups implements AutoCloseable {
-    private final Map<Long, GroupReplica> replicas = new ConcurrentHashMap<>();
+    private final Map<Long, Replica> replicas = new ConcurrentHashMap<>();
+
+    /** The replicas whose node has not terminated yet, including those that are being removed. */
+    private final Set<Replica> running = ConcurrentHashMap.newKeySet();
+
+    private final Set<MemberId> removedMembers = ConcurrentHashMap.newKeySet();
     private final UnknownGroupHandler unknownGroups;
-    private final Consumer<RaftTransportException> onFailure;
     private final LongConsumer onGroupFailure;
+    private final Host host;
     private final ManagedLink link;
-    private final GroupReplica.Host host;
-    private final MemberThreads threads;
-    private final List<ScheduledExecutorService> nodeThreads;
 
     /**
      * Serializes starting and terminating nodes. It is separate from this object's monitor, which serializes {@link
@@ -60,7 +57,7 @@ public final class MicroRaftGroups implements AutoCloseable {
      */
     private final Object lifecycle = new Object();
 
-    /** Written with {@link #lifecycle} held. */
+    /** Whether the member has been closed or has failed. Written with {@link #lifecycle} held. */
     private volatile boolean isClosed;
 
     /** Decides whether to create a local replica for an unknown group. */
@@ -81,17 +78,9 @@ public final class MicroRaftGroups implements AutoCloseable {
 
     private MicroRaftGroups(Builder builder, OperationCodec operations) {
         unknownGroups = builder.unknownGroups;
-        MemberId id = builder.local.id();
-        threads = new MemberThreads(id);
-        Consumer<RaftTransportException> failures = builder.onFailure;
-        onFailure = cause -> threads.callListener(() -> failures.accept(cause));
         onGroupFailure = builder.onGroupFailure;
-        link = builder.links.build(
-                new LinkOptions.Owner(new Receiver(), options -> options.groups(true), this::onDraining, onFailure));
-        host = new GroupReplica.Host(id, link.transport(), operations, builder.memberOf, ConcurrentHashMap.newKeySet());
-        nodeThreads = IntStream.range(0, builder.threads)
-                .mapToObj(i -> threads.newNodeThread("-" + i))
-                .toList();
+        host = new Host(builder.links, new Groups(), operations, builder.memberOf, builder.threads, builder.onFailure);
+        link = (ManagedLink) host.link();
     }
 
     /**
@@ -121,39 +110,56 @@ public final class MicroRaftGroups implements AutoCloseable {
     /**
      * Adds a new member as a peer, without blocking. Call it before adding one of that member's replicas to a group.
      *
-     * @throws IllegalArgumentException if the endpoint has no URL
+     * @throws IllegalArgumentException if the endpoint has no URL, or the member was {@linkplain #removePeer removed}
      */
     public void addPeer(MemberEndpoint member) {
         LinkOptions.requireUrl(member);
+        if (removedMembers.contains(member.id())) {
+            throw new IllegalArgumentException("cannot add peer " + member + ": it was removed, and needs a new ID");
+        }
         link.addPeer(member, false);
     }
 
-    /** Disconnects from a member that no longer hosts replicas of the local groups, without blocking. */
+    /** Disconnects from a member that no longer hosts replicas of the local groups, without blocking. It may return. */
     public void forgetPeer(MemberId id) {
         link.forgetPeer(id);
     }
 
     /**
-     * Transfers the leadership of every group that this member leads, like {@link MicroRaftMember#transferLeadership}.
+     * Disconnects from a member for good, without blocking. Whenever it makes contact, it is told to stop: all of its
+     * replicas terminate, and its {@link Builder#onFailure} listener receives a {@link
+     * dev.rafthttp.RemovedMemberException}. So first remove its replicas from every group.
+     *
+     * <p>Like the peers, removals are not stored. Repeat the call after each restart, before {@link #start}.
+     *
+     * @throws IllegalArgumentException if the ID is the local member's
      */
-    public CompletableFuture<Void> transferLeadership() {
-        return CompletableFuture.allOf(
-                replicas.values().stream().map(GroupReplica::transferLeadership).toArray(CompletableFuture<?>[]::new));
-    }
-
-    private void onDraining() {
-        transferLeadership();
+    public void removePeer(MemberId id) {
+        if (id.equals(host.id())) {
+            throw new IllegalArgumentException("cannot remove peer " + id + ": it is the local member");
+        }
+        removedMembers.add(id);
+        link.forgetPeer(id);
     }
 
     /**
-     * Starts the transport. Add all restored groups before calling this method; otherwise, messages for those groups
-     * are passed to the unknown group handler.
+     * Transfers the leadership of every group that this member leads, like {@link MicroRaftMember#transferLeadership}.
+     * The groups go to the suitable members in turn.
+     */
+    public CompletableFuture<Void> transferLeadership() {
+        return CompletableFuture.allOf(
+                replicas.values().stream().map(Replica::transferLeadership).toArray(CompletableFuture<?>[]::new));
+    }
+
+    /**
+     * Starts the transport. Groups may be added before or afterward, but a message for a group that has not been added
+     * yet reaches the {@link UnknownGroupHandler}. If you have set one, add all restored groups first.
      *
      * @throws java.io.UncheckedIOException if the address cannot be bound
      * @throws IllegalStateException if the member was already started or closed
      */
     public void start() {
-        link.start();
+        host.start();
     }
 
     /**
@@ -167,9 +173,10 @@ public final class MicroRaftGroups implements AutoCloseable {
      * @param group the unsigned, nonzero group ID
      * @param storage where the replica keeps its term, its vote and its log
      * @param options sets the state machine, the local endpoint and the initial members, and may configure the node. A
-     *     restored state overrides the initial members. This method sets the group ID, transport, executor and model
+     *     restored state overrides the initial members. This method sets the group ID, transport and model
      *     factory
-     * @return a future that completes on the node's thread once the node has started
+     * @return a future that completes on the node's thread once the node has started. The node checks its
+     *     operations like that of {@link MicroRaftMember#node}
      * @throws IllegalArgumentException if the group is 0, the local endpoint belongs to another member, the restored
      *     state is another replica's, or the options set a store or a restored state
      * @throws IllegalStateException if the group already has a running replica, the member is closed, or a replica has
@@ -181,44 +188,43 @@ public final class MicroRaftGroups implements AutoCloseable {
             throw new IllegalArgumentException("group ID 0 is reserved for ungrouped messages");
         }
         checkCanAdd(group);
-        ScheduledExecutorService thread = nodeThreads.get(Math.floorMod(Long.hashCode(group), nodeThreads.size()));
-        GroupReplica replica = new GroupReplica(host, group, storage.newNode(options), thread);
+        Replica replica = new Replica(host, group, storage, options, null);
         synchronized (lifecycle) {
             checkCanAdd(group);
             replicas.put(group, replica);
-            storage.markUsed();
-            return replica.start(() -> onTerminated(group, replica));
+            running.add(replica);
+            replica.terminated().thenAccept(hasFailed -> onTerminated(group, replica, hasFailed));
+            return replica.start();
         }
     }
 
     private void checkCanAdd(long group) {
-        GroupReplica existing = replicas.get(group);
+        Replica existing = replicas.get(group);
         if (isClosed || (existing != null && !existing.isTerminated())) {
             throw new IllegalStateException("cannot add group " + Long.toUnsignedString(group) + ": member " + host.id()
                     + (isClosed ? " is closed" : " already hosts a replica of this group"));
         }
     }
 
-    private void onTerminated(long group, GroupReplica replica) {
-        if (replica.hasFailed()) {
-            threads.callListener(() -> onGroupFailure.accept(group));
+    private void onTerminated(long group, Replica replica, boolean hasFailed) {
+        running.remove(replica);
+        if (hasFailed) {
+            host.threads().callListener(() -> onGroupFailure.accept(group));
         } else {
             replicas.remove(group, replica);
         }
     }
 
     /**
-     * Terminates the local replica of a group, if any, without blocking or changing the group's membership. MicroRaft
-     * does not notify a removed follower, so call this method after removing the replica from its group.
+     * Terminates the local replica of a group, if any, without blocking or changing the group's membership. Nobody
+     * notifies a follower that was removed from its group, so call this method on its member afterward.
      *
      * @return a future that completes on the node's thread once the node has terminated
      */
     public CompletableFuture<Void> remove(long group) {
         synchronized (lifecycle) {
-            GroupReplica replica = replicas.remove(group);
-            return replica == null
-                    ? CompletableFuture.completedFuture(null)
-                    : replica.node().terminate().thenAccept(terminated -> {});
+            Replica replica = replicas.remove(group);
+            return replica == null ? CompletableFuture.completedFuture(null) : replica.terminate();
         }
     }
 
@@ -227,7 +233,16 @@ public final class MicroRaftGroups implements AutoCloseable {
      * membership. The node of a failed replica has the status {@code TERMINATED}.
      */
     public Optional<RaftNode> node(long group) {
-        return Optional.ofNullable(replicas.get(group)).map(GroupReplica::node);
+        return Optional.ofNullable(replicas.get(group)).map(Replica::node);
+    }
+
+    /**
+     * Returns whether a group's local replica is ready for local reads, like {@link MicroRaftMember#isCaughtUp}. False if
+     * there is no such replica. Never blocks.
+     */
+    public boolean isCaughtUp(long group) {
+        Replica replica = replicas.get(group);
+        return replica != null && replica.isCaughtUp();
     }
 
     /** Returns the IDs of the groups that currently have a local replica, including the failed ones. */
@@ -236,24 +251,13 @@ public final class MicroRaftGroups implements AutoCloseable {
     }
 
     /**
-     * Closes the transport, and waits for at most 30 s for all nodes to terminate. If a store or state machine blocks
+     * Waits for at most 30 s for all nodes to terminate, and closes the transport. If a store or state machine blocks
      * for longer, this method logs a warning and returns without interrupting it, so that store may then still be in
      * use. Idempotent. Must not be called on a MicroRaft or transport thread.
      */
     @Override
     public void close() {
-        synchronized (lifecycle) {
-            isClosed = true;
-        }
-        link.close();
-        threads.close(removeAll());
-    }
-
-    /** Holds the lock, so that a concurrent removal has queued its termination before the threads stop. */
-    private CompletableFuture<Void> removeAll() {
-        synchronized (lifecycle) {
-            return CompletableFuture.allOf(groups().stream().map(this::remove).toArray(CompletableFuture<?>[]::new));
-        }
+        host.close();
     }
 
     @Override
@@ -261,7 +265,7 @@ public final class MicroRaftGroups implements AutoCloseable {
         return "member " + host.id() + " with " + LogText.count(replicas.size(), "group");
     }
 
-    private synchronized @Nullable GroupReplica handleUnknownGroup(Envelope envelope) {
+    private synchronized @Nullable Replica handleUnknownGroup(Envelope envelope) {
         // Read the flag last, because close sets it before it removes the replicas.
         if (!replicas.containsKey(envelope.group()) && !isClosed) {
             unknownGroups.handle(this, envelope);
@@ -269,29 +273,37 @@ public final class MicroRaftGroups implements AutoCloseable {
         return replicas.get(envelope.group());
     }
 
-    /** Dispatches received messages to replicas. Ignores drops and snapshot results, because MicroRaft retries. */
-    private final class Receiver implements RaftCallback {
+    private final class Groups implements Host.Replicas {
         @Override
-        public CompletionStage<Void> process(Envelope envelope) throws IOException {
+        public void process(Envelope envelope) throws IOException {
             check(envelope);
-            GroupReplica replica = replicas.get(envelope.group());
+            Replica replica = replicas.get(envelope.group());
             if (replica == null) {
                 replica = handleUnknownGroup(envelope);
             }
             if (replica != null) {
                 replica.process(envelope);
             }
-            return ACCEPTED;
         }
 
         @Override
-        public void reportUnreachable(MemberId id) {
-            host.reachable().remove(id);
+        public boolean isRemoved(MemberId member) {
+            return removedMembers.contains(member);
         }
 
         @Override
-        public void reportRemoved(RemovedMemberException cause) {
-            onFailure.accept(cause);
+        public CompletableFuture<Void> transferLeadership() {
+            return MicroRaftGroups.this.transferLeadership();
+        }
+
+        @Override
+        public CompletableFuture<?> terminate() {
+            synchronized (lifecycle) {
+                isClosed = true;
+                replicas.clear();
+                return CompletableFuture.allOf(
+                        running.stream().map(Replica::terminate).toArray(CompletableFuture<?>[]::new));
+            }
         }
 
         /**
@@ -302,7 +314,7 @@ public final class MicroRaftGroups implements AutoCloseable {
                 throw withoutGroup(envelope.message());
             }
             long from = envelope.message().getFrom();
-            MemberId owner = host.memberOf().apply(from);
+            MemberId owner = host.memberOf(from);
             if (!owner.equals(envelope.peer())) {
                 throw new IOException("member " + envelope.peer() + " sent a message as replica "
                         + Long.toHexString(from) + " of group " + Long.toUnsignedString(envelope.group())
@@ -318,19 +330,16 @@ public final class MicroRaftGroups implements AutoCloseable {
 
     /** A builder for {@link MicroRaftGroups}. Not thread-safe. */
     public static final class Builder {
-        private final MemberEndpoint local;
-        private final List<MemberEndpoint> members;
         private final LinkOptions links;
         private Consumer<RaftTransportException> onFailure = failure -> {};
         private LongConsumer onGroupFailure = group -> {};
         private LongFunction<MemberId> memberOf = MemberId::new;
         private UnknownGroupHandler unknownGroups = (groups, envelope) -> {};
-        private int threads = Runtime.getRuntime().availableProcessors();
+        private int threads = Runtime.getRuntime().availableProcessors() + 2;
 
         private Builder(ClusterId cluster, MemberEndpoint local, List<MemberEndpoint> members) {
-            this.local = local;
-            this.members = members;
             links = new LinkOptions(cluster, local, members);
+            links.transportDefaults(options -> options.groups(true));
         }
 
         /**
@@ -355,6 +364,7 @@ public final class MicroRaftGroups implements AutoCloseable {
         /**
          * Sets the listener for the failures after which the member must be closed: {@link
          * dev.rafthttp.RemovedMemberException} and those of {@link dev.rafthttp.sidecarclient.SidecarClient#stopped}.
+         * All nodes have then begun to terminate.
          *
          * <p>This listener and that of {@link #onGroupFailure} run one at a time, on a thread that {@link
          * MicroRaftGroups#close} does not wait for. They may therefore call {@code close} or {@link System#exit}. An
@@ -410,8 +420,9 @@ public final class MicroRaftGroups implements AutoCloseable {
         }
 
         /**
-         * Sets the number of threads that run the nodes. Each group is pinned to one thread, so a blocking store or
-         * state machine delays the other groups on that thread. Defaults to the number of processors.
+         * Sets the number of threads that run the nodes. A node runs on any of them, one task at a time, so a store or
+         * state machine that blocks delays other groups only if no thread is left. Defaults to the number of processors
+         * plus two.
          *
          * @throws IllegalArgumentException if {@code count} is less than 1
          */
@@ -441,7 +452,9 @@ public final class MicroRaftGroups implements AutoCloseable {
             MicroRaftVersion.check();
             MicroRaftGroups groups = new MicroRaftGroups(this, operations);
             try {
-                members.stream().filter(member -> !member.urls().isEmpty()).forEach(groups::addPeer);
+                links.members().stream()
+                        .filter(member -> !member.urls().isEmpty())
+                        .forEach(groups::addPeer);
                 return groups;
             } catch (Throwable e) {
                 groups.close();

@@ -1,35 +1,126 @@
 package dev.rafthttp.microraft;
 
+import dev.rafthttp.internal.concurrent.FatalErrors;
+import dev.rafthttp.internal.concurrent.Interrupts;
+import io.microraft.RaftNode;
+import io.microraft.exception.RaftNodeFatalException;
 import io.microraft.executor.RaftNodeExecutor;
-import io.microraft.lifecycle.RaftNodeLifecycleAware;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Runs a node on a single-threaded executor.
+ * Runs one node's tasks in order, on any thread of a shared pool, and warns if one blocks. Thread-safe.
  *
- * @param terminated called on {@code thread} when the node terminates
+ * <p>The thread that increments {@link #pending} from zero submits a turn. Each task happens-before the next, because
+ * its thread updates that counter afterward. Unlike the events of the transport's mailboxes, a task may block.
  */
-record NodeExecutor(ScheduledExecutorService thread, Runnable terminated)
-        implements RaftNodeExecutor, RaftNodeLifecycleAware {
+final class NodeExecutor implements RaftNodeExecutor {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeExecutor.class);
+
+    /** The time after which a busy node yields its thread. It bounds the delay that the node causes for the others. */
+    private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+    private final AtomicInteger pending = new AtomicInteger();
+    private final Runnable turn = this::runTurn;
+    private final Executor pool;
+    private final ScheduledExecutorService timer;
+    private volatile @Nullable Turn current;
+
+    private record Turn(Thread thread, long startNanos) {}
+
+    /** @param pool may reject tasks only once the node has terminated */
+    NodeExecutor(Executor pool, ScheduledExecutorService timer) {
+        this.pool = pool;
+        this.timer = timer;
+    }
+
     @Override
     public void execute(Runnable task) {
-        thread.execute(task);
+        tasks.add(task);
+        if (pending.getAndIncrement() == 0 && !submitTurn()) {
+            runTurn();
+        }
     }
 
     @Override
     public void submit(Runnable task) {
-        thread.execute(task);
+        execute(task);
     }
 
     @Override
-    @SuppressWarnings("FutureReturnValueIgnored") // MicroRaft's tasks log their own failures.
+    @SuppressWarnings("FutureReturnValueIgnored") // The timer only queues the task.
     public void schedule(Runnable task, long delay, TimeUnit unit) {
-        thread.schedule(task, delay, unit);
+        timer.schedule(() -> execute(task), delay, unit);
     }
 
-    @Override
-    public void onRaftNodeTerminate() {
-        terminated.run();
+    /** Returns false if the pool has shut down. The remaining tasks must still run, because they complete futures. */
+    private boolean submitTurn() {
+        try {
+            pool.execute(turn);
+            return true;
+        } catch (RejectedExecutionException shutDown) {
+            return false;
+        }
+    }
+
+    private void runTurn() {
+        Turn started = new Turn(Thread.currentThread(), System.nanoTime());
+        do {
+            current = started;
+            run(tasks.remove());
+            current = null;
+        } while (pending.decrementAndGet() > 0
+                && (System.nanoTime() - started.startNanos < TURN_NANOS || !submitTurn()));
+    }
+
+    private static void run(Runnable task) {
+        try {
+            Interrupts.runUserCode(task);
+        } catch (RaftNodeFatalException e) {
+            LOG.debug("a task has terminated its node, and MicroRaft has logged the cause", e);
+        } catch (Throwable e) {
+            FatalErrors.report(e);
+            LOG.error("unexpected error in a task of a Raft node", e);
+        }
+    }
+
+    /** Warns whenever a task blocks for longer than the node's leader timeout, until the node terminates. */
+    void watch(RaftNode node) {
+        check(node, null);
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The check throws nothing.
+    private void check(RaftNode node, @Nullable Turn reported) {
+        if (Nodes.isTerminated(node)) {
+            return;
+        }
+        long timeoutSeconds = node.getConfig().getLeaderHeartbeatTimeoutSecs();
+        long timeout = TimeUnit.SECONDS.toNanos(timeoutSeconds);
+        Turn running = current;
+        long elapsed = running == null ? 0 : System.nanoTime() - running.startNanos;
+        if (running == null || elapsed < timeout) {
+            timer.schedule(() -> check(node, null), timeout - elapsed, TimeUnit.NANOSECONDS);
+            return;
+        }
+        if (!running.equals(reported)) {
+            Throwable location = new Throwable("stack of the blocked thread");
+            location.setStackTrace(running.thread.getStackTrace());
+            LOG.warn(
+                    "{} has blocked thread {} for more than its leader timeout of {} s, and can neither lead nor vote",
+                    Nodes.nameOf(node),
+                    running.thread.getName(),
+                    timeoutSeconds,
+                    location);
+        }
+        timer.schedule(() -> check(node, running), timeout, TimeUnit.NANOSECONDS);
     }
 }

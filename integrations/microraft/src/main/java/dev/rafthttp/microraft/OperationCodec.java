@@ -6,16 +6,25 @@ import java.io.IOException;
 /**
  * Serializes a state machine's operations and snapshot chunks. Never called for membership changes. Implementations
  * must be thread-safe.
+ *
+ * <p><b>A round trip must be exact.</b> The leader applies the object that was passed to {@code replicate}, and the
+ * followers apply what {@link #read} returns, so any difference makes their states diverge. The same holds for chunks.
+ *
+ * <p><b>All members must produce identical chunks</b> for the same log index, in the same order, because a follower
+ * fetches the chunks of one snapshot from several members. Iterate over sorted collections, for example.
+ *
+ * <p>Every method is called with the context class loader of the thread that built the member.
  */
 public interface OperationCodec {
 
-    /** Returns a codec for state machines whose operations and chunks are strings. */
+    /** Returns a codec for state machines whose operations and chunks are strings. It preserves every string. */
     static OperationCodec strings() {
         return new StringOperations();
     }
 
     /**
-     * Serializes an operation as entry data. The result may be empty, as in etcd's no-op entry.
+     * Serializes an operation as entry data. The result may be empty, as in etcd's no-op entry. Called several
+     * times for each operation. If it or {@link #read} throws within {@code replicate}, only that operation fails.
      *
      * @throws IllegalArgumentException if the operation is unsupported
      */
@@ -29,8 +38,8 @@ public interface OperationCodec {
     Object read(ByteString operation) throws IOException;
 
     /**
-     * Serializes a chunk as snapshot data. The chunk is sent in one message, so it must be smaller than the transport's
-     * message size limit.
+     * Serializes a chunk as snapshot data. A chunk may use at most a quarter of the receiver's heap. Over a custom {@link
+     * PeerLink} it travels in one message, so it must also fit the message size limit.
      *
      * @throws IllegalArgumentException if the chunk is unsupported
      */

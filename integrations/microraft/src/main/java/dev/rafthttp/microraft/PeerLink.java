@@ -10,22 +10,7 @@ import dev.rafthttp.raftpb.Message;
 public interface PeerLink extends AutoCloseable {
     /** Returns a link that starts and closes a transport whose peers the caller manages. */
     static PeerLink of(RaftTransport transport) {
-        return new PeerLink() {
-            @Override
-            public void start() {
-                transport.start();
-            }
-
-            @Override
-            public void send(Message message) {
-                transport.send(message);
-            }
-
-            @Override
-            public void close() {
-                transport.close();
-            }
-        };
+        return (LibraryLink) () -> transport;
     }
 
     /** Starts sending and receiving. Called once. */

@@ -24,7 +24,7 @@ import java.io.IOException;
  * only on the log state</td></tr>
  * <tr><td>AppendEntriesSuccessResponse</td><td>MsgAppResp: index of the last accepted entry</td></tr>
  * <tr><td>AppendEntriesFailureResponse</td><td>MsgAppResp: reject; rejectHint is the next expected index. {@link
- * MicroRaftTransport} adds the index of the last accepted entry</td></tr>
+ * MicroRaftTransport} adds the index after which the leader should continue</td></tr>
  * <tr><td>VoteRequest</td><td>MsgVote: index, logTerm; context "CampaignTransfer" if it is not sticky</td></tr>
  * <tr><td>VoteResponse</td><td>MsgVoteResp: reject</td></tr>
  * <tr><td>PreVoteRequest, PreVoteResponse</td><td>MsgPreVote, MsgPreVoteResp: as for votes</td></tr>
@@ -68,7 +68,12 @@ public final class RaftpbMapping {
      *     not a {@link MemberEndpoint}, or the {@link OperationCodec} does not support an operation
      */
     public Message write(RaftEndpoint to, RaftMessage message) {
-        return toRaftpb.write(to, message);
+        return write(to, message, Long.MAX_VALUE);
+    }
+
+    /** @param maxBytes the size to which an append is shortened */
+    Message write(RaftEndpoint to, RaftMessage message, long maxBytes) {
+        return toRaftpb.write(to, message, maxBytes);
     }
 
     /**

@@ -38,6 +38,12 @@ final class ToRaftpb {
      */
     private static final int MAX_APPEND_BYTES = 2 << 20;
 
+    /**
+     * An upper bound on what a message or an entry counts toward the message size limit, apart from its data. It covers
+     * the encoded fields, and the heap that the transport charges for tiny entries.
+     */
+    static final int FRAMING_BYTES = 128;
+
     // WIRE: the MsgVote context that etcd uses for a leadership transfer. Members respond to such vote requests even
     // while they have a leader.
     static final ByteString CAMPAIGN_TRANSFER = ByteString.copyFromUtf8("CampaignTransfer");
@@ -52,7 +58,12 @@ final class ToRaftpb {
         this.operations = operations;
     }
 
-    Message write(RaftEndpoint to, RaftMessage message) {
+    /** Returns an upper bound on the size of an append. */
+    static long appendBytes(int entries, long dataBytes) {
+        return (1L + entries) * FRAMING_BYTES + dataBytes;
+    }
+
+    Message write(RaftEndpoint to, RaftMessage message, long maxBytes) {
         if (!message.getGroupId().equals(groupId)) {
             throw new IllegalArgumentException("message belongs to group " + message.getGroupId() + ", not " + groupId);
         }
@@ -61,7 +72,7 @@ final class ToRaftpb {
                 .setFrom(MemberEndpoint.idOf(message.getSender()))
                 .setTerm(message.getTerm());
         if (message instanceof AppendEntriesRequest append) {
-            append(raftpb, append);
+            append(raftpb, append, Math.min(maxBytes, MAX_APPEND_BYTES));
         } else if (message instanceof AppendEntriesSuccessResponse success) {
             raftpb.setType(MessageType.MsgAppResp)
                     .setIndex(success.getLastLogIndex())
@@ -81,7 +92,7 @@ final class ToRaftpb {
         return raftpb.build();
     }
 
-    private void append(Message.Builder raftpb, AppendEntriesRequest append) {
+    private void append(Message.Builder raftpb, AppendEntriesRequest append, long maxBytes) {
         List<LogEntry> appended = append.getLogEntries();
         raftpb.setType(appended.isEmpty() ? MessageType.MsgHeartbeat : MessageType.MsgApp)
                 .setLogTerm(append.getPreviousLogTerm())
@@ -91,8 +102,8 @@ final class ToRaftpb {
         long bytes = 0;
         for (LogEntry entry : appended) {
             Entry written = entries.write(entry);
-            bytes += written.getSerializedSize();
-            if (bytes > MAX_APPEND_BYTES && raftpb.getEntriesCount() > 0) {
+            bytes += written.getData().size();
+            if (raftpb.getEntriesCount() > 0 && appendBytes(raftpb.getEntriesCount() + 1, bytes) > maxBytes) {
                 break;
             }
             raftpb.addEntries(written);

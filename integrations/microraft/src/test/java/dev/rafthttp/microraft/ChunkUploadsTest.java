@@ -1,6 +1,7 @@
 package dev.rafthttp.microraft;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
@@ -8,7 +9,6 @@ import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.microraft.fixture.MicroRaftMessages;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.Undeclared;
 import io.microraft.RaftEndpoint;
 import io.microraft.model.RaftModelFactory;
@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 class ChunkUploadsTest {
@@ -52,19 +53,30 @@ class ChunkUploadsTest {
     }
 
     @Test
-    @ExpectedErrors("failed to send")
-    void shouldUploadChunkAgainWhenPlacementThrows() {
+    void shouldUploadSmallChunkWhenItExceedsMessageSizeLimit() throws IOException {
+        InstallSnapshotRequest request = request(0, 2000);
+
+        new ChunkUploads(mapping, Envelope::of, recording()).send(TWO, request, request.getSnapshotChunk(), 2000);
+
+        assertThat(posts).isEmpty();
+        assertThat(uploads).hasSize(1);
+    }
+
+    @Test
+    void shouldUploadChunkAgainWhenPlacementThrows() throws IOException {
         AtomicBoolean throwsOnce = new AtomicBoolean(true);
-        MicroRaftCallback callback = new MicroRaftCallback(new MemberId(1), mapping, removed -> {});
-        MicroRaftTransport ofGroup = MicroRaftTransport.of(callback, recording(), 7, replica -> {
+        Function<Message, Envelope> wrap = message -> {
             if (throwsOnce.getAndSet(false)) {
                 Undeclared.raise(new SQLException("busy"));
             }
-            return new MemberId(replica);
-        });
+            return Envelope.of(message);
+        };
+        ChunkUploads chunks = new ChunkUploads(mapping, wrap, recording());
+        InstallSnapshotRequest request = request(0, LARGE);
 
-        ofGroup.send(TWO, request(0, LARGE));
-        ofGroup.send(TWO, request(0, LARGE));
+        assertThatThrownBy(() -> chunks.send(TWO, request, request.getSnapshotChunk(), LARGE))
+                .isInstanceOf(SQLException.class);
+        chunks.send(TWO, request, request.getSnapshotChunk(), LARGE);
 
         assertThat(uploads).hasSize(1);
     }

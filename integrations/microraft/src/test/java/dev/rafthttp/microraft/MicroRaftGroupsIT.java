@@ -106,7 +106,7 @@ class MicroRaftGroupsIT {
                 awaitValue(group, replica, "first of " + group);
             }
         }
-        assertThat(threads()).isEqualTo(6);
+        assertThat(threads()).as("a pool of two and a timer for each member").isEqualTo(9);
         close();
         eventually().until(() -> threads() == 0);
     }
@@ -120,7 +120,6 @@ class MicroRaftGroupsIT {
                 .join();
         member(2).add(7, ReplicaStorage.inMemory(), node(7, 2, 1, 2, 3)).join();
         member(3).add(7, ReplicaStorage.inMemory(), node(7, 3, 1, 2, 3)).join();
-        // Groups 7 and 9 share a thread.
         createGroup(9, 1, 2, 3);
 
         store.fail();
@@ -322,7 +321,6 @@ class MicroRaftGroupsIT {
         assertThat(added.getTerm().getLeaderEndpoint()).isEqualTo(added.getLocalEndpoint());
     }
 
-    /** This example appears in docs/guides/microraft.md. */
     @Test
     void shouldUseMemberIdAsReplicaIdByDefault() {
         MemberEndpoint local = MemberEndpoint.of(0x44, FreeUrls.next().toString());
@@ -444,6 +442,7 @@ class MicroRaftGroupsIT {
                 .until(
                         () -> members.stream()
                                 .flatMap(member -> member.node(group).stream())
+                                .filter(node -> !Nodes.isTerminated(node))
                                 .filter(node -> node.getLocalEndpoint()
                                         .equals(node.getTerm().getLeaderEndpoint()))
                                 .findAny()

@@ -47,26 +47,6 @@ class MicroRaftTransportTest {
     }
 
     @Test
-    void shouldIncludeLastAcceptedIndexInRejection() {
-        transport.send(new MemberEndpoint(TWO), random.appendFailure(30));
-        transport.send(new MemberEndpoint(TWO), random.appendSuccess(10));
-        transport.send(new MemberEndpoint(TWO), random.appendSuccess(9));
-        transport.send(new MemberEndpoint(TWO), random.appendFailure(30));
-
-        assertThat(sent).extracting(Message::getIndex).containsExactly(0L, 10L, 9L, 10L);
-    }
-
-    @Test
-    void shouldNotRejectBelowCommitIndexWhenNodeHasLed() {
-        transport.send(new MemberEndpoint(TWO), random.appendSuccess(1));
-        transport.send(new MemberEndpoint(TWO), random.append(List.of()));
-        transport.send(new MemberEndpoint(TWO), random.appendFailure(30));
-
-        assertThat(sent.get(1).getCommit()).isGreaterThan(1);
-        assertThat(sent.get(2).getIndex()).isGreaterThanOrEqualTo(sent.get(1).getCommit());
-    }
-
-    @Test
     @ExpectedErrors("AppendEntriesRequest")
     void shouldLogErrorWhenConversionFails() {
         RaftMessage foreign = random.append(List.of(random.entry(7)));
