@@ -7,7 +7,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import java.io.IOException;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -33,7 +33,7 @@ final class Host implements RaftCallback {
     private final PeerLink link;
     private final MessageLimits limits;
     private final Successors successors = new Successors(this::memberOf);
-    private final Set<MemberId> reachable = ConcurrentHashMap.newKeySet();
+    private final Map<MemberId, Object> contacts = new ConcurrentHashMap<>();
     private volatile boolean isStarted;
 
     /** The one replica of a {@link MicroRaftMember}, or those of {@link MicroRaftGroups}. No method blocks. */
@@ -105,9 +105,9 @@ final class Host implements RaftCallback {
         return successors;
     }
 
-    /** Returns the peers that have sent a message since they were last reported as unreachable. */
-    Set<MemberId> reachable() {
-        return reachable;
+    /** Returns the map in which the {@link MicroRaftCallback}s record the reachable peers. */
+    Map<MemberId, Object> contacts() {
+        return contacts;
     }
 
     void start() {
@@ -133,7 +133,7 @@ final class Host implements RaftCallback {
 
     @Override
     public void reportUnreachable(MemberId member) {
-        reachable.remove(member);
+        contacts.remove(member);
     }
 
     @Override

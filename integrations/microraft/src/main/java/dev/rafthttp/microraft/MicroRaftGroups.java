@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * MicroRaftGroups groups = MicroRaftGroups.builder(cluster, local, members).build(operations);
- * RaftNode node = groups.add(7, ReplicaStorage.durable(store, restoredState), raft -> raft
+ * RaftNode node = groups.add(7, store.storage(), raft -> raft
  *         .setLocalEndpoint(local).setInitialGroupMembers(replicas).setStateMachine(stateMachine)).join();
  * groups.start();
  * }</pre>
@@ -163,7 +163,7 @@ public final class MicroRaftGroups implements AutoCloseable {
     }
 
     /**
-     * Creates and starts the local replica of a group, without blocking.
+     * Creates and starts the local replica of a group. It blocks only to read what a {@code MemberStore} holds for it.
      *
      * <p>A replica that terminates normally is removed. One that fails, or fails to start, remains until it is
      * {@linkplain #remove removed} or this method replaces it, so its group never reaches the {@link
@@ -177,10 +177,12 @@ public final class MicroRaftGroups implements AutoCloseable {
      *     factory
      * @return a future that completes on the node's thread once the node has started. The node checks its
      *     operations like that of {@link MicroRaftMember#node}
-     * @throws IllegalArgumentException if the group is 0, the local endpoint belongs to another member, the restored
-     *     state is another replica's, or the options set a store or a restored state
-     * @throws IllegalStateException if the group already has a running replica, the member is closed, or a replica has
-     *     already started with this durable storage
+     * @throws IllegalArgumentException if the group is 0, the local endpoint belongs to another member, the stored
+     *     state is another replica's or has more entries than the node's configuration allows, or the options set a
+     *     store or a restored state
+     * @throws IllegalStateException if the group already has a running replica, the member is closed, or another replica
+     *     has used or is using the storage
+     * @throws java.io.UncheckedIOException if the store cannot be read
      */
     public synchronized CompletableFuture<RaftNode> add(
             long group, ReplicaStorage storage, Consumer<RaftNodeBuilder> options) {
@@ -189,12 +191,16 @@ public final class MicroRaftGroups implements AutoCloseable {
         }
         checkCanAdd(group);
         Replica replica = new Replica(host, group, storage, options, null);
-        synchronized (lifecycle) {
-            checkCanAdd(group);
-            replicas.put(group, replica);
-            running.add(replica);
-            replica.terminated().thenAccept(hasFailed -> onTerminated(group, replica, hasFailed));
-            return replica.start();
+        try {
+            synchronized (lifecycle) {
+                checkCanAdd(group);
+                replicas.put(group, replica);
+                running.add(replica);
+                replica.terminated().thenAccept(hasFailed -> onTerminated(group, replica, hasFailed));
+                return replica.start();
+            }
+        } finally {
+            replica.discardIfUnstarted();
         }
     }
 

@@ -2,15 +2,20 @@ package dev.rafthttp.microraft;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.microraft.internal.SharedStore;
+import io.microraft.RaftConfig;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.RaftNode.RaftNodeBuilder;
 import io.microraft.RaftNodeStatus;
+import io.microraft.exception.RaftStoreException;
 import io.microraft.impl.RaftNodeImpl;
+import io.microraft.impl.log.RaftLog;
 import io.microraft.lifecycle.RaftNodeLifecycleAware;
 import io.microraft.model.RaftModelFactory;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.message.RaftMessage;
+import io.microraft.persistence.RaftStore;
 import io.microraft.persistence.RestoredRaftState;
 import io.microraft.report.RaftNodeReport;
 import io.microraft.report.RaftNodeReport.RaftNodeReportReason;
@@ -34,11 +39,15 @@ final class Replica {
     private final @Nullable GroupPeers peers;
     private final NodeExecutor executor;
     private final MicroRaftCallback callback;
+    private final Sender sender;
     private final RaftNodeImpl raft;
     private final RaftNode checked;
     private final CatchUp catchUp;
     private final LeadershipTransfer transfer;
     private final CompletableFuture<Boolean> terminated = new CompletableFuture<>();
+
+    /** Null unless the store is shared. */
+    private final @Nullable SyncBarrier barrier;
 
     /** The node's status cannot replace this, because it remains INITIAL while the node restores its state. */
     private volatile boolean isStarted;
@@ -64,24 +73,59 @@ final class Replica {
         Object groupId = group == Envelope.NO_GROUP ? host.cluster() : group;
         RaftpbMapping mapping = new RaftpbMapping(groupId, MODELS, host.operations());
         executor = host.threads().newNodeExecutor();
-        callback = new MicroRaftCallback(host.id(), mapping, host::fail, host.reachable());
-        Transport transport = new Sender(MicroRaftTransport.of(callback, host, group));
+        callback = new MicroRaftCallback(host.id(), mapping, host::fail, host.contacts());
+        sender = new Sender(MicroRaftTransport.of(callback, host, group));
 
-        RaftNodeBuilder builder = RaftNode.newBuilder().setExecutor(executor);
-        RestoredRaftState restored = storage.applyTo(builder);
-        NodeOptions application = new NodeOptions(builder, restored);
-        application.apply(options);
-        raft = (RaftNodeImpl) builder.setGroupId(groupId)
-                .setModelFactory(MODELS)
-                .setTransport(transport)
-                .setRaftNodeReportListener(new Reports(application.listener()))
-                .build();
-        checkPlacement();
-
+        ReplicaStorage.Opened opened = storage.open(host, group);
+        barrier = opened.store() instanceof SharedStore.Log log ? new SyncBarrier(log, sender) : null;
+        try {
+            raft = build(groupId, barrier == null ? opened.store() : barrier, opened.restored(), options);
+            checkPlacement();
+            checkCapacity();
+        } catch (Throwable e) {
+            discardIfUnstarted();
+            throw e;
+        }
         checked = new CheckedNode(raft, host);
         catchUp = new CatchUp(raft);
-        transfer = new LeadershipTransfer(raft, transport, host.successors());
+        transfer = new LeadershipTransfer(raft, sender, host.successors());
         callback.attach(raft, catchUp::deliver);
+    }
+
+    private RaftNodeImpl build(
+            Object groupId,
+            @Nullable RaftStore store,
+            @Nullable RestoredRaftState restored,
+            Consumer<RaftNodeBuilder> options) {
+        RaftNodeBuilder builder = RaftNode.newBuilder().setExecutor(executor);
+        if (store != null) {
+            builder.setStore(store);
+        }
+        if (restored != null) {
+            builder.setRestoredState(restored);
+        }
+        NodeOptions application = new NodeOptions(builder, restored);
+        application.apply(options);
+        return (RaftNodeImpl) builder.setGroupId(groupId)
+                .setModelFactory(MODELS)
+                .setTransport(sender)
+                .setRaftNodeReportListener(new Reports(application.listener()))
+                .build();
+    }
+
+    /** MicroRaft restores the log into a ring buffer, and overwrites its start without an error. */
+    private void checkCapacity() {
+        RaftConfig config = raft.getConfig();
+        RaftLog log = raft.state().log();
+        long entries = log.lastLogOrSnapshotIndex() - log.snapshotIndex();
+        int capacity =
+                RaftLog.getLogCapacity(config.getCommitCountToTakeSnapshot(), config.getMaxPendingLogEntryCount());
+        if (entries > capacity) {
+            throw new IllegalArgumentException("cannot restore " + Nodes.nameOf(raft) + ": its log has " + entries
+                    + " entries, but its configuration allows " + capacity
+                    + "; use the former commitCountToTakeSnapshot and maxPendingLogEntryCount, and lower them after a"
+                    + " snapshot");
+        }
     }
 
     private void checkPlacement() {
@@ -106,6 +150,9 @@ final class Replica {
         isStarted = true;
         storage.markUsed();
         executor.watch(raft);
+        if (barrier != null) {
+            barrier.start();
+        }
         CompletableFuture<RaftNode> started = raft.start().thenApply(done -> checked);
         if (isStopping) {
             raft.terminate();
@@ -137,6 +184,19 @@ final class Replica {
         return isStarted ? raft.terminate().thenAccept(done -> {}) : CompletableFuture.completedFuture(null);
     }
 
+    /** Releases the store of a node that will never start. One that has started does so when it terminates. */
+    void discardIfUnstarted() {
+        if (!isStarted) {
+            releaseStore(false);
+        }
+    }
+
+    private void releaseStore(boolean hasFailed) {
+        if (barrier != null) {
+            barrier.close(hasFailed);
+        }
+    }
+
     boolean isTerminated() {
         return Nodes.isTerminated(raft);
     }
@@ -149,7 +209,7 @@ final class Replica {
         return terminated;
     }
 
-    private final class Sender implements Transport {
+    private final class Sender implements Transport, SyncBarrier.Node {
         private final MicroRaftTransport transport;
 
         Sender(MicroRaftTransport transport) {
@@ -157,9 +217,18 @@ final class Replica {
         }
 
         @Override
-        public void send(RaftEndpoint target, RaftMessage message) {
+        public void send(@Nullable RaftEndpoint target, RaftMessage message) {
+            if (barrier == null || target == null) {
+                transmit(target, message);
+            } else {
+                barrier.send(target, message);
+            }
+        }
+
+        @Override
+        public void transmit(@Nullable RaftEndpoint target, RaftMessage message) {
             // A lagging member may request snapshot chunks from members that are not yet its peers.
-            if (peers != null) {
+            if (peers != null && target != null) {
                 peers.add(target);
             }
             if (host.isStarted()) {
@@ -170,6 +239,26 @@ final class Replica {
         @Override
         public boolean isReachable(RaftEndpoint endpoint) {
             return transport.isReachable(endpoint);
+        }
+
+        @Override
+        public @Nullable Object contactWith(RaftEndpoint target) {
+            return host.contacts().get(host.memberOf(MemberEndpoint.idOf(target)));
+        }
+
+        @Override
+        public boolean hasQuorumOfOne() {
+            return raft.state().logReplicationQuorumSize() == 1;
+        }
+
+        @Override
+        public void execute(Runnable task) {
+            Nodes.execute(raft, task);
+        }
+
+        @Override
+        public void fail(IOException cause) {
+            raft.failNode(new RaftStoreException(cause.getMessage(), raft.getLeaderEndpoint(), cause));
         }
     }
 
@@ -184,9 +273,10 @@ final class Replica {
         @Override
         public void accept(RaftNodeReport report) {
             if (report.getStatus() == RaftNodeStatus.TERMINATED) {
+                boolean hasFailed = report.getReason() == RaftNodeReportReason.FATAL_FAILURE;
+                releaseStore(hasFailed);
                 // MicroRaft has yet to notify the store, and completes this future afterward.
-                raft.terminate()
-                        .thenRun(() -> terminated.complete(report.getReason() == RaftNodeReportReason.FATAL_FAILURE));
+                raft.terminate().thenRun(() -> terminated.complete(hasFailed));
             } else if (report.getReason() == RaftNodeReportReason.ROLE_CHANGE) {
                 // The only voter of a group becomes its leader, and commits, without receiving any message.
                 catchUp.update();

@@ -1,0 +1,210 @@
+package dev.rafthttp.microraft;
+
+import dev.rafthttp.microraft.internal.SharedStore;
+import io.microraft.RaftEndpoint;
+import io.microraft.model.groupop.RaftGroupOp;
+import io.microraft.model.log.LogEntry;
+import io.microraft.model.log.RaftGroupMembersView;
+import io.microraft.model.log.SnapshotChunk;
+import io.microraft.model.message.AppendEntriesRequest;
+import io.microraft.model.message.RaftMessage;
+import io.microraft.model.persistence.RaftEndpointPersistentState;
+import io.microraft.model.persistence.RaftTermPersistentState;
+import io.microraft.persistence.RaftStore;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets a replica's {@code flush} return before the sync, and holds its messages until then instead. Its thread then
+ * runs other replicas, whose writes join the same sync. docs/adr/0026-hold-messages-for-a-shared-sync.md has the rule
+ * and why it is safe. Confined to the node's executor.
+ */
+final class SyncBarrier implements RaftStore {
+    private static final Logger LOG = LoggerFactory.getLogger(SyncBarrier.class);
+
+    /** A replica with this many waiting messages blocks instead. Normally it has one or two for each peer. */
+    static final int MAX_HELD = 64;
+
+    private final SharedStore.Log log;
+    private final Node node;
+    private final Queue<Held> held = new ArrayDeque<>();
+
+    /** The sync of the last flush that did not wait. MicroRaft takes the entries before it for durable. */
+    private CompletableFuture<Void> promised = CompletableFuture.completedFuture(null);
+
+    /** The latest sync after which a release is scheduled. */
+    private CompletableFuture<Void> awaited = promised;
+
+    /** Whether a follower may acknowledge entries that are not durable here. */
+    private boolean hasSentAhead;
+
+    private boolean isClosed;
+
+    /** What the barrier needs from its replica. */
+    interface Node {
+        void transmit(RaftEndpoint target, RaftMessage message);
+
+        /** Returns an object that changes with every outage of the target's member, or null if it is unreachable. */
+        @Nullable Object contactWith(RaftEndpoint target);
+
+        /** Returns whether one copy of an entry is enough to commit it. */
+        boolean hasQuorumOfOne();
+
+        /** Runs a task on the node's executor, unless the node terminates first. Thread-safe. */
+        void execute(Runnable task);
+
+        /** Terminates the node after a failure of the store. */
+        void fail(IOException cause);
+    }
+
+    private record Held(RaftEndpoint target, RaftMessage message, Object contact, CompletableFuture<Void> sync) {}
+
+    SyncBarrier(SharedStore.Log log, Node node) {
+        this.log = log;
+        this.node = node;
+    }
+
+    /** Makes a failure of the store terminate the node, even if it is idle. Call it once the node exists. */
+    void start() {
+        log.failure().thenAccept(cause -> node.execute(() -> node.fail(cause)));
+    }
+
+    void send(RaftEndpoint target, RaftMessage message) {
+        if (isClosed) {
+            return;
+        }
+        if (held.isEmpty() && log.isDurable()) {
+            node.transmit(target, message);
+        } else if (held.isEmpty() && message instanceof AppendEntriesRequest && isSynced(promised) && shouldBlock()) {
+            hasSentAhead = true;
+            node.transmit(target, message);
+        } else {
+            try {
+                sendAfterSync(target, message);
+            } catch (IOException e) {
+                node.execute(() -> node.fail(e));
+            }
+        }
+    }
+
+    private void sendAfterSync(RaftEndpoint target, RaftMessage message) throws IOException {
+        // Without a contact, nothing would reveal that the recipient has restarted while the message waited.
+        Object contact = node.contactWith(target);
+        if (contact == null || held.size() == MAX_HELD) {
+            sync();
+            node.transmit(target, message);
+            return;
+        }
+        CompletableFuture<Void> sync = log.flushAsync();
+        held.add(new Held(target, message, contact, sync));
+        if (isSynced(sync)) {
+            release();
+        } else if (!sync.equals(awaited)) {
+            awaited = sync;
+            sync.thenRun(() -> node.execute(this::release));
+        }
+    }
+
+    private void release() {
+        while (!held.isEmpty() && isSynced(held.element().sync)) {
+            Held next = held.remove();
+            if (next.contact.equals(node.contactWith(next.target))) {
+                node.transmit(next.target, next.message);
+            }
+        }
+    }
+
+    private static boolean isSynced(CompletableFuture<Void> sync) {
+        return sync.isDone() && !sync.isCompletedExceptionally();
+    }
+
+    /** Without contention, blocking is faster, because a leader then syncs at the same time as its followers. */
+    private boolean shouldBlock() {
+        return hasSentAhead || node.hasQuorumOfOne() || !log.isContended();
+    }
+
+    @Override
+    public void flush() throws IOException {
+        if (shouldBlock()) {
+            sync();
+        } else {
+            promised = log.flushAsync();
+        }
+    }
+
+    private void sync() throws IOException {
+        log.flush();
+        hasSentAhead = false;
+        release();
+    }
+
+    @Override
+    public void persistLogEntries(List<LogEntry> entries) throws IOException {
+        log.persistLogEntries(entries);
+        for (LogEntry entry : entries) {
+            // A membership takes effect at once, and its quorum may consist of what earlier flushes have promised.
+            if (entry.getOperation() instanceof RaftGroupOp) {
+                sync();
+            }
+        }
+    }
+
+    /**
+     * Releases the store. A node that terminates normally first sends what is waiting, such as a departing leader's last
+     * commit index. Idempotent.
+     */
+    void close(boolean hasFailed) {
+        try {
+            if (!hasFailed && !held.isEmpty()) {
+                sync();
+            }
+        } catch (IOException e) {
+            LOG.debug("dropped the last messages of a replica, because its store has failed", e);
+        } finally {
+            isClosed = true;
+            held.clear();
+            log.close();
+        }
+    }
+
+    @Override
+    public void persistAndFlushLocalEndpoint(RaftEndpointPersistentState state) throws IOException {
+        log.persistAndFlushLocalEndpoint(state);
+    }
+
+    @Override
+    public void persistAndFlushInitialGroupMembers(RaftGroupMembersView members) throws IOException {
+        log.persistAndFlushInitialGroupMembers(members);
+    }
+
+    @Override
+    public void persistAndFlushTerm(RaftTermPersistentState state) throws IOException {
+        log.persistAndFlushTerm(state);
+    }
+
+    @Override
+    public void persistSnapshotChunk(SnapshotChunk chunk) throws IOException {
+        log.persistSnapshotChunk(chunk);
+    }
+
+    @Override
+    public void truncateLogEntriesFrom(long index) throws IOException {
+        log.truncateLogEntriesFrom(index);
+    }
+
+    @Override
+    public void truncateLogEntriesUntil(long index) throws IOException {
+        log.truncateLogEntriesUntil(index);
+    }
+
+    @Override
+    public void deleteSnapshotChunks(long index, int chunkCount) throws IOException {
+        log.deleteSnapshotChunks(index, chunkCount);
+    }
+}

@@ -1,0 +1,48 @@
+package dev.rafthttp.microraft.internal;
+
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.microraft.OperationCodec;
+import io.microraft.persistence.RaftStore;
+import io.microraft.persistence.RestoredRaftState;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** A store for all replicas of a member, in which one sync makes the writes of all of them durable. Thread-safe. */
+@FunctionalInterface
+public interface SharedStore {
+    /**
+     * Reserves a group's data for one replica, and reads it.
+     *
+     * @throws IllegalArgumentException if the store belongs to another member or cluster
+     * @throws IllegalStateException if the store is closed, or another replica has reserved the group
+     */
+    Opened open(ClusterId cluster, MemberId member, long group, OperationCodec operations) throws IOException;
+
+    /** @param restored the group's durable state, or null if it has none */
+    record Opened(Log log, @Nullable RestoredRaftState restored) {}
+
+    /** One replica's part of the store. Its writes become durable in order. Confined to the replica's executor. */
+    interface Log extends RaftStore {
+        /**
+         * Like {@link #flush}, but does not wait.
+         *
+         * @return a future that completes when this replica's writes are durable, or fails with the store. It remains
+         *     the same until the replica writes to a later batch
+         */
+        CompletableFuture<Void> flushAsync() throws IOException;
+
+        /** Returns whether all of this replica's writes are durable. */
+        boolean isDurable();
+
+        /** Returns whether replicas have recently had to wait for each other's syncs. */
+        boolean isContended();
+
+        /** Returns a future that completes with the cause once the store accepts no more writes. */
+        CompletableFuture<IOException> failure();
+
+        /** Ends the reservation, without waiting for a sync. Idempotent. */
+        void close();
+    }
+}

@@ -1,0 +1,5 @@
+/** What the adapter needs from {@code rafthttp-microraft-store}, on which it does not depend. Not API. */
+@NullMarked
+package dev.rafthttp.microraft.internal;
+
+import org.jspecify.annotations.NullMarked;
