@@ -50,6 +50,11 @@
       </dependency>
       <dependency>
         <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-microraft-store</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
         <artifactId>rafthttp-safety</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -23,6 +23,7 @@ module dev.rafthttp.core {
     exports dev.rafthttp.internal.concurrent to
             dev.rafthttp.client,
             dev.rafthttp.microraft,
+            dev.rafthttp.microraft.store,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.config to
@@ -41,7 +42,8 @@ module dev.rafthttp.core {
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.io to
             dev.rafthttp.client,
-            dev.rafthttp.microraft;
+            dev.rafthttp.microraft,
+            dev.rafthttp.microraft.store;
     exports dev.rafthttp.internal.link to
             dev.rafthttp.client,
             dev.rafthttp.server;

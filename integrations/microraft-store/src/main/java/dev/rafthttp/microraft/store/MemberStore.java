@@ -1,0 +1,229 @@
+package dev.rafthttp.microraft.store;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.microraft.OperationCodec;
+import dev.rafthttp.microraft.ReplicaStorage;
+import dev.rafthttp.microraft.internal.SharedStore;
+import io.microraft.persistence.RestoredRaftState;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+
+/**
+ * Keeps the terms, votes, logs and snapshots of all of a member's replicas in one directory. No write is acknowledged
+ * before a quorum has synced it, and the groups of a member share each sync. Thread-safe.
+ *
+ * <pre>{@code
+ * try (MemberStore store = MemberStore.open(directory, cluster, local.id());
+ *         MicroRaftMember member = builder.build(stateMachine, operations, store.storage())) {
+ *     member.start();
+ *     ...
+ * }
+ * }</pre>
+ *
+ * <p>The first write or sync that fails terminates every replica of the store, and is not retried. Close the member
+ * and the store, repair the disk, and open both again.
+ *
+ * <p>The store uses at most 128 MiB of native memory, however many groups it has. RocksDB's native library is unpacked
+ * into {@code java.io.tmpdir}, unless it is on {@code java.library.path}.
+ */
+public final class MemberStore implements AutoCloseable {
+    private final StoreDirectory directory;
+    private final Database database;
+    private final BatchWriter writer;
+
+    /** The groups with stored data, including {@link Envelope#NO_GROUP}. */
+    private final Set<Long> stored = ConcurrentHashMap.newKeySet();
+
+    /** A log removes itself when it is closed. */
+    private final Map<Long, ReplicaLog> reserved = new ConcurrentHashMap<>();
+
+    @GuardedBy("this") private boolean isClosed;
+
+    private MemberStore(StoreDirectory directory, Database database) {
+        this.directory = directory;
+        this.database = database;
+        writer = new BatchWriter(database, "microraft-" + directory.member() + "-sync");
+        database.failure()
+                .thenAccept(
+                        cause -> reserved.values().forEach(log -> log.failure().complete(cause)));
+    }
+
+    /**
+     * Opens the store in a directory, and verifies all of it. If the directory is empty or missing, creates a store
+     * that only its owner can read.
+     *
+     * @throws IOException if the directory is damaged, has lost synced writes, is in use, contains other files, belongs
+     *     to another member or cluster, or has a newer format. It is then unchanged, and the message names the cause
+     */
+    public static MemberStore open(Path directory, ClusterId cluster, MemberId member) throws IOException {
+        return open(directory, cluster, member, RocksDB::syncWal);
+    }
+
+    static MemberStore open(Path path, ClusterId cluster, MemberId member, Database.Sync sync) throws IOException {
+        NativeLibrary.load();
+        try {
+            StoreDirectory directory = StoreDirectory.open(path, cluster, member);
+            AutoCloseable opened = directory;
+            try {
+                MemberStore store = new MemberStore(directory, Database.open(directory, sync));
+                opened = store;
+                store.findGroups();
+                return store;
+            } catch (Throwable e) {
+                closeAfter(e, opened);
+                throw e;
+            }
+        } catch (IOException | RocksDBException e) {
+            throw new IOException("cannot open the store in " + path + ": " + Database.describe(e), e);
+        }
+    }
+
+    private static void closeAfter(Throwable failure, AutoCloseable opened) {
+        try {
+            opened.close();
+        } catch (Exception e) {
+            failure.addSuppressed(e);
+        }
+    }
+
+    /** Also deletes what a crash has left incomplete. */
+    private void findGroups() throws IOException, RocksDBException {
+        for (long group : database.groups()) {
+            if (ReplicaReader.exists(database, group)) {
+                stored.add(group);
+                ReplicaReader.incompleteSnapshots(database, group).ifPresent(writer::deleteLater);
+            } else {
+                writer.deleteLater(Keys.ofGroup(group));
+            }
+        }
+        writer.syncAll();
+    }
+
+    /**
+     * Returns the storage for {@code MicroRaftMember.Builder.build}, or for any call of {@code MicroRaftGroups.add}. A
+     * replica continues from what is stored for its group, and starts empty only if nothing is.
+     */
+    public ReplicaStorage storage() {
+        return ReplicaStorage.of(this::open);
+    }
+
+    synchronized SharedStore.Opened open(ClusterId cluster, MemberId member, long group, OperationCodec operations)
+            throws IOException {
+        if (!cluster.equals(directory.cluster()) || !member.equals(directory.member())) {
+            throw new IllegalArgumentException("cannot use the store in " + directory + " for member " + member
+                    + " of cluster " + cluster + ": it belongs to member " + directory.member() + " of cluster "
+                    + directory.cluster());
+        }
+        ReplicaFormat format = new ReplicaFormat(operations);
+        ReplicaLog log = reserve("open", group, format);
+        try {
+            RestoredRaftState restored = stored.contains(group) ? log.restore(database) : null;
+            // A failure before the reservation has not reached the log.
+            database.checkUsable();
+            return new SharedStore.Opened(log, restored);
+        } catch (IOException | RocksDBException e) {
+            log.close();
+            throw new IOException(cannot("open", group) + Database.describe(e), e);
+        } catch (Throwable e) {
+            log.close();
+            throw e;
+        }
+    }
+
+    @GuardedBy("this") private ReplicaLog reserve(String action, long group, ReplicaFormat format) {
+        checkUnused(action, group);
+        ReplicaLog log = new ReplicaLog(
+                group, writer, format, () -> stored.add(group), closed -> reserved.remove(group, closed));
+        reserved.put(group, log);
+        return log;
+    }
+
+    @GuardedBy("this") private void checkUnused(String action, long group) {
+        if (isClosed || reserved.containsKey(group)) {
+            throw new IllegalStateException(cannot(action, group)
+                    + (isClosed ? "the store is closed" : "a replica is using it, or has yet to terminate"));
+        }
+    }
+
+    private String cannot(String action, long group) {
+        return "cannot " + action
+                + (group == Envelope.NO_GROUP ? " the replica" : " group " + Long.toUnsignedString(group)) + " in "
+                + directory + ": ";
+    }
+
+    /** Returns the IDs of the groups with stored data, so that a restarted {@code MicroRaftGroups} can add them again. */
+    public Set<Long> groups() {
+        Set<Long> groups = new TreeSet<>(Long::compareUnsigned);
+        groups.addAll(stored);
+        groups.remove(Envelope.NO_GROUP);
+        return Collections.unmodifiableSet(groups);
+    }
+
+    /**
+     * Deletes a group's data, if any, and waits until that is durable. The replica forgets its votes and its log, so it
+     * must have been removed from its group, and must not start again under the same replica ID.
+     *
+     * @param group the group ID, or 0 for the replica of a {@code MicroRaftMember}
+     * @throws IllegalStateException if the store is closed, or the group's replica has not terminated. Wait for the
+     *     future that {@code MicroRaftGroups.remove} returns
+     * @throws IOException if the store has failed
+     */
+    public synchronized void delete(long group) throws IOException {
+        checkUnused("delete", group);
+        writer.deleteLater(Keys.ofGroup(group));
+        writer.syncAll();
+        stored.remove(group);
+    }
+
+    /**
+     * Copies a replica's state from another {@code RaftStore}, and waits until it is durable. After a crash, the store
+     * contains all of it or nothing.
+     *
+     * @param group the group ID, or 0 for the replica of a {@code MicroRaftMember}
+     * @throws IllegalStateException if the store is closed, or the group has stored data or a replica
+     * @throws IOException if the store has failed
+     */
+    public synchronized void importReplica(long group, RestoredRaftState state, OperationCodec operations)
+            throws IOException {
+        if (stored.contains(group)) {
+            throw new IllegalStateException(cannot("import", group) + "it already has stored data");
+        }
+        ReplicaLog log = reserve("import", group, new ReplicaFormat(operations));
+        try {
+            log.importState(state);
+        } finally {
+            if (!stored.contains(group)) {
+                writer.deleteLater(Keys.ofGroup(group));
+            }
+            log.close();
+        }
+    }
+
+    /** Closes the store. Close the member first, because a replica that is still running fails. Idempotent. */
+    @Override
+    public synchronized void close() throws IOException {
+        if (isClosed) {
+            return;
+        }
+        isClosed = true;
+        try (directory;
+                database) {
+            writer.close();
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "store of member " + directory.member() + " in " + directory;
+    }
+}

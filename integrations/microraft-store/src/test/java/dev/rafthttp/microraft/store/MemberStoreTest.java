@@ -1,0 +1,271 @@
+package dev.rafthttp.microraft.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.microraft.MemberEndpoint;
+import dev.rafthttp.microraft.MicroRaftGroups;
+import dev.rafthttp.microraft.MicroRaftMember;
+import dev.rafthttp.microraft.OperationCodec;
+import dev.rafthttp.microraft.fixture.NoOpStateMachine;
+import dev.rafthttp.microraft.fixture.RestoredStates;
+import dev.rafthttp.microraft.internal.SharedStore;
+import dev.rafthttp.testkit.ExpectedErrors;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.Samples;
+import dev.rafthttp.testkit.Timeouts;
+import io.microraft.RaftConfig;
+import io.microraft.RaftNode;
+import io.microraft.persistence.RestoredRaftState;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.RocksDBException;
+
+class MemberStoreTest {
+    private final MemberEndpoint local = MemberEndpoint.of(1, FreeUrls.next().toString());
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void shouldListAndContinueGroupsWhenMemberRestarts() throws IOException {
+        try (MemberStore store = Models.open(directory);
+                MicroRaftGroups groups = groups().build(OperationCodec.strings())) {
+            add(groups, store, 7).join().replicate("first").join();
+            add(groups, store, 8).join();
+            assertThatIllegalStateException().isThrownBy(() -> store.delete(8)).withMessageContaining("is using it");
+            groups.remove(8).join();
+            store.delete(8);
+        }
+
+        try (MemberStore store = Models.open(directory);
+                MicroRaftGroups groups = groups().build(OperationCodec.strings())) {
+            assertThat(store.groups()).containsExactly(7L);
+            RaftNode restarted = add(groups, store, 7).join();
+
+            assertThat(restarted.getTerm().getTerm()).isEqualTo(2);
+            assertThat(restarted.replicate("second").join().getCommitIndex()).isEqualTo(4);
+            assertThat(add(groups, store, 8).join().getTerm().getTerm()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void shouldReleaseReplicaWhenMemberIsNotBuiltOrNeverStarts() throws IOException {
+        try (MemberStore store = Models.open(directory)) {
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> build(member(new ClusterId(0xbeef)), store))
+                    .withMessageEndingWith("it belongs to member 1 of cluster cafe");
+            assertThatThrownBy(() -> build(member(Models.CLUSTER).raft(raft -> Integer.parseInt("")), store))
+                    .isInstanceOf(NumberFormatException.class);
+
+            MicroRaftMember unstarted = build(member(Models.CLUSTER), store);
+            assertThatIllegalStateException()
+                    .isThrownBy(() -> build(member(Models.CLUSTER), store))
+                    .withMessageContaining("a replica is using it");
+            unstarted.close();
+
+            try (MicroRaftMember member = build(member(Models.CLUSTER), store)) {
+                member.start();
+                assertThat(member.node().replicate("x")).succeedsWithin(Timeouts.LONG);
+            }
+        }
+    }
+
+    @Test
+    void shouldRefuseLogWhenItExceedsConfiguredCapacity() throws IOException {
+        RaftConfig small = RaftConfig.newBuilder()
+                .setCommitCountToTakeSnapshot(10)
+                .setMaxPendingLogEntryCount(10)
+                .build();
+        try (MemberStore store = Models.open(directory)) {
+            store.importReplica(0, RestoredStates.of(local, List.of(local), 22), OperationCodec.strings());
+
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> build(member(Models.CLUSTER).raft(raft -> raft.setConfig(small)), store))
+                    .withMessageContaining("its log has 22 entries, but its configuration allows 21");
+            assertThat(Models.restore(store, 0).getLogEntries()).hasSize(22);
+        }
+    }
+
+    @Test
+    @ExpectedErrors({"cannot write the store", "terminating after a fatal failure"})
+    void shouldFailEveryReplicaWithoutRetryWhenOneSyncFails() throws IOException {
+        AtomicInteger syncsLeft = new AtomicInteger(1000);
+        Set<Long> failed = ConcurrentHashMap.newKeySet();
+        try (MemberStore store = MemberStore.open(directory, Models.CLUSTER, Models.MEMBER, rocks -> {
+                    if (syncsLeft.decrementAndGet() == 0) {
+                        throw new RocksDBException("I/O error");
+                    }
+                    rocks.syncWal();
+                });
+                MicroRaftGroups groups = groups().onGroupFailure(failed::add).build(OperationCodec.strings())) {
+            RaftNode writing = add(groups, store, 7).join();
+            add(groups, store, 8).join();
+            writing.replicate("acknowledged").join();
+
+            syncsLeft.set(1);
+            assertThat(writing.replicate("in doubt")).failsWithin(Timeouts.LONG);
+
+            await().atMost(Timeouts.LONG).until(() -> failed.equals(Set.of(7L, 8L)));
+            assertThatThrownBy(() -> add(groups, store, 9))
+                    .hasMessageEndingWith("cannot write the store in " + directory.toRealPath() + ": I/O error");
+            assertThat(syncsLeft).hasValue(0);
+        }
+        try (MemberStore store = Models.open(directory)) {
+            assertThat(Models.describe(Models.restore(store, 7))).contains("entry 2@1 acknowledged");
+        }
+    }
+
+    @Test
+    @ExpectedErrors("terminating after a fatal failure")
+    void shouldFailRunningReplicaWhenStoreIsClosedFirst() throws IOException {
+        CompletableFuture<Long> failed = new CompletableFuture<>();
+        try (MicroRaftGroups groups = groups().onGroupFailure(failed::complete).build(OperationCodec.strings())) {
+            try (MemberStore store = Models.open(directory)) {
+                add(groups, store, 7).join();
+            }
+
+            assertThat(failed).succeedsWithin(Timeouts.LONG).isEqualTo(7L);
+        }
+    }
+
+    @Test
+    @ExpectedErrors("cannot write the store")
+    void shouldImportAllOrNothingWhenProcessEndsAtAnySync() throws IOException {
+        RestoredRaftState state;
+        try (MemberStore source = Models.open(directory.resolve("source"))) {
+            SharedStore.Log log = Models.create(source, 7);
+            log.persistSnapshotChunk(Models.chunk(5, 1, 0, 1, "c".repeat(3 << 20)));
+            log.persistLogEntries(List.of(Models.entry(6, 1, "e".repeat(3 << 20))));
+            log.persistAndFlushTerm(Models.term(2, Models.endpoint(2)));
+            log.close();
+            state = Models.restore(source, 7);
+        }
+        Path target = directory.resolve("target");
+        boolean isImported = false;
+        int attempts = 0;
+        while (!isImported) {
+            AtomicInteger syncsLeft = new AtomicInteger(++attempts);
+            try (MemberStore store = MemberStore.open(target, Models.CLUSTER, Models.MEMBER, rocks -> {
+                if (syncsLeft.decrementAndGet() == 0) {
+                    throw new RocksDBException("killed");
+                }
+            })) {
+                store.importReplica(7, state, OperationCodec.strings());
+            } catch (IOException e) {
+                assertThat(e).hasMessageEndingWith("killed");
+            }
+            try (MemberStore store = Models.open(target)) {
+                isImported = store.groups().contains(7L);
+                if (isImported) {
+                    assertThat(Models.describe(Models.restore(store, 7))).isEqualTo(Models.describe(state));
+                    assertThatIllegalStateException()
+                            .isThrownBy(() -> store.importReplica(7, state, OperationCodec.strings()));
+                }
+            }
+        }
+        assertThat(attempts).isGreaterThan(3);
+    }
+
+    @Test
+    void shouldDropEntryWhenCrashHasLeftOnlySomeOfItsPieces() throws IOException {
+        try (MemberStore store = Models.open(directory)) {
+            // The first pieces fill a batch, which is synced. The last one is not.
+            Models.create(store, 7).persistLogEntries(List.of(Models.entry(1, 1, "x".repeat(5 << 19))));
+        }
+        try (MemberStore store = Models.open(directory)) {
+            SharedStore.Opened opened = Models.open(store, 7);
+            assertThat(opened.restored().getLogEntries()).isEmpty();
+            opened.log().persistLogEntries(List.of(Models.entry(1, 2, "small")));
+            opened.log().close();
+
+            assertThat(Models.describe(Models.restore(store, 7))).endsWith("entry 1@2 small");
+        }
+    }
+
+    @Test
+    void shouldRefuseDirectoryWhenItIsOpenOrContainsOtherFiles() throws IOException {
+        Path nested = directory.resolve("store");
+        try (MemberStore store = Models.open(nested)) {
+            assertThatThrownBy(() -> Models.open(nested)).hasMessageEndingWith("it is already open in this process");
+            assertThat(store.groups()).isEmpty();
+        }
+
+        assertThatThrownBy(() -> Models.open(directory))
+                .hasMessageEndingWith("it is not a store, and not empty: it contains store");
+        assertThat(directory.toFile().list()).containsExactly("store");
+    }
+
+    @Test
+    void shouldCreateStoreWhenEarlierCreationWasInterruptedOnNewVolume() throws IOException {
+        Files.createDirectory(directory.resolve("lost+found"));
+        Files.writeString(Files.createDirectory(directory.resolve("db.new")).resolve("CURRENT"), "torn");
+
+        try (MemberStore store = Models.open(directory)) {
+            Models.create(store, 7);
+
+            assertThat(store.groups()).containsExactly(7L);
+        }
+    }
+
+    @Test
+    @DisabledOnOs(OS.WINDOWS)
+    void shouldKeepDataPrivateWhenDirectoryIsShared() throws IOException {
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
+
+        Models.open(directory).close();
+
+        assertThat(directory.toFile().listFiles())
+                .hasSize(3)
+                .allSatisfy(
+                        file -> assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file.toPath())))
+                                .endsWith("------"));
+    }
+
+    @Test
+    void shouldOpenSampleOfVersion1() throws IOException {
+        try (MemberStore store = Models.open(Samples.copy("0.2.0/member-store", directory.resolve("sample")))) {
+            assertThat(store.groups()).containsExactly(7L, -1L);
+            for (long group : List.of(0L, 7L, -1L)) {
+                assertThat(Models.describe(Models.restore(store, group)))
+                        .isEqualTo(Files.readAllLines(Samples.path("0.2.0/member-store.txt")));
+            }
+        }
+    }
+
+    private MicroRaftGroups.Builder groups() {
+        return MicroRaftGroups.builder(Models.CLUSTER, local, List.of(local));
+    }
+
+    private CompletableFuture<RaftNode> add(MicroRaftGroups groups, MemberStore store, long group) {
+        return groups.add(
+                group,
+                store.storage(),
+                raft -> raft.setLocalEndpoint(local)
+                        .setInitialGroupMembers(List.of(local))
+                        .setStateMachine(new NoOpStateMachine()));
+    }
+
+    private MicroRaftMember.Builder member(ClusterId cluster) {
+        return MicroRaftMember.builder(cluster, local, List.of(local));
+    }
+
+    private static MicroRaftMember build(MicroRaftMember.Builder builder, MemberStore store) {
+        return builder.build(new NoOpStateMachine(), OperationCodec.strings(), store.storage());
+    }
+}
