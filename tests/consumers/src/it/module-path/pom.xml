@@ -24,7 +24,7 @@
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-microraft</artifactId>
+      <artifactId>rafthttp-microraft-store</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>

@@ -17,11 +17,13 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicaStorage {
     private final @Nullable RaftStore store;
     private final @Nullable RestoredRaftState restored;
-    private final @Nullable SharedStore shared;
+    private final @Nullable SharedStore<OperationCodec> shared;
     private volatile boolean isUsed;
 
     private ReplicaStorage(
-            @Nullable RaftStore store, @Nullable RestoredRaftState restored, @Nullable SharedStore shared) {
+            @Nullable RaftStore store,
+            @Nullable RestoredRaftState restored,
+            @Nullable SharedStore<OperationCodec> shared) {
         this.store = store;
         this.restored = restored;
         this.shared = shared;
@@ -51,7 +53,7 @@ public final class ReplicaStorage {
      *
      * @hidden
      */
-    public static ReplicaStorage of(SharedStore shared) {
+    public static ReplicaStorage of(SharedStore<OperationCodec> shared) {
         return new ReplicaStorage(null, null, shared);
     }
 

@@ -28,6 +28,7 @@ import java.nio.file.Path;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Enforces the dependency rules between modules and packages. */
@@ -74,9 +75,11 @@ class DependenciesTest {
                 .check(CLASSES);
     }
 
-    /** The adapter is an automatic module, so the compiler does not check its access to core. */
-    @Test
-    void shouldUseOnlyExportedPackagesOfCoreInMicroRaftAdapter() throws URISyntaxException {
+    /** The compiler does not check an automatic module's access to core. */
+    @ParameterizedTest
+    @CsvSource({"MICRORAFT, dev.rafthttp.microraft", "MICRORAFT_STORE, dev.rafthttp.microraft.store"})
+    void shouldUseOnlyExportedPackagesOfCoreInAutomaticModule(ShippedModule module, String name)
+            throws URISyntaxException {
         Path core = Path.of(LocalNode.class
                 .getProtectionDomain()
                 .getCodeSource()
@@ -85,12 +88,12 @@ class DependenciesTest {
         String[] exported =
                 ModuleFinder.of(core).find("dev.rafthttp.core").orElseThrow().descriptor().exports().stream()
                         .filter(export ->
-                                !export.isQualified() || export.targets().contains("dev.rafthttp.microraft"))
+                                !export.isQualified() || export.targets().contains(name))
                         .map(ModuleDescriptor.Exports::source)
                         .toArray(String[]::new);
 
         noClasses()
-                .that(in(Set.of(ShippedModule.MICRORAFT)))
+                .that(in(Set.of(module)))
                 .should()
                 .dependOnClassesThat(not(resideInAnyPackage(exported)).and(in(Set.of(ShippedModule.CORE))))
                 .check(CLASSES);

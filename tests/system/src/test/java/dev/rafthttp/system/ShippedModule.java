@@ -22,13 +22,14 @@ enum ShippedModule {
     SESSION_PROTOCOL("clients/protocol"),
     SIDECAR_CLIENT("clients/java", CORE, SESSION_PROTOCOL),
     MICRORAFT("integrations/microraft", SERVER, SIDECAR_CLIENT),
+    MICRORAFT_STORE("integrations/microraft-store", MICRORAFT),
     ADMIN("libs/admin", SERVER, METRICS, ZSTD),
     SIDECAR("apps/sidecar", ADMIN, SESSION_PROTOCOL),
     RELAY("apps/relay", ADMIN),
     NEMESIS("apps/nemesis", SIDECAR, RELAY, SAFETY),
     JUNIT("apps/junit", NEMESIS, SIDECAR_CLIENT),
     CLI("apps/cli", NEMESIS, SIDECAR_CLIENT),
-    KVSTORE("examples/microraft", MICRORAFT);
+    KVSTORE("examples/microraft", MICRORAFT_STORE);
 
     /** The main classes of all modules. */
     static final JavaClasses CLASSES = new ClassFileImporter()

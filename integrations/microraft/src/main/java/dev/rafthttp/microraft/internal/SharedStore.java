@@ -2,23 +2,26 @@ package dev.rafthttp.microraft.internal;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.microraft.OperationCodec;
 import io.microraft.persistence.RaftStore;
 import io.microraft.persistence.RestoredRaftState;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A store for all replicas of a member, in which one sync makes the writes of all of them durable. Thread-safe. */
+/**
+ * A store for all replicas of a member, in which one sync makes the writes of all of them durable. Thread-safe.
+ *
+ * @param <C> the adapter's codec type. Naming it would make the two packages depend on each other
+ */
 @FunctionalInterface
-public interface SharedStore {
+public interface SharedStore<C> {
     /**
      * Reserves a group's data for one replica, and reads it.
      *
      * @throws IllegalArgumentException if the store belongs to another member or cluster
      * @throws IllegalStateException if the store is closed, or another replica has reserved the group
      */
-    Opened open(ClusterId cluster, MemberId member, long group, OperationCodec operations) throws IOException;
+    Opened open(ClusterId cluster, MemberId member, long group, C operations) throws IOException;
 
     /** @param restored the group's durable state, or null if it has none */
     record Opened(Log log, @Nullable RestoredRaftState restored) {}

@@ -7,10 +7,14 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
+import dev.rafthttp.microraft.store.MemberStore;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import java.net.URI;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class ModulePathTest {
     @Test
@@ -24,6 +28,13 @@ class ModulePathTest {
                         URI.create("http://127.0.0.1:1"), new MemberId(1), new ClusterId(1))
                 .build(envelope -> RaftCallback.ACCEPTED)) {
             assertFalse(client.setMembers(List.of(), List.of(new MemberId(2))).isDone());
+        }
+    }
+
+    @Test
+    void shouldOpenStore(@TempDir Path directory) throws Exception {
+        try (MemberStore store = MemberStore.open(directory, new ClusterId(1), new MemberId(1))) {
+            assertEquals(Set.of(), store.groups());
         }
     }
 

@@ -31,6 +31,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -105,6 +106,7 @@ class ReplicaContractIT extends ReplicaFixture {
         awaitApplied(3, List.of("before"));
         write("");
         stop(3);
+        loseDisk(3);
 
         try (LogLines log = LogLines.named("dev.rafthttp.microraft.CatchUp")) {
             start(3);
@@ -134,11 +136,32 @@ class ReplicaContractIT extends ReplicaFixture {
         awaitStoppedAsRemoved(1);
         stop(1);
         failures.clear();
+        // With its log, the member might find its own removal there, and terminate without contacting anyone.
+        loseDisk(1);
         start(1);
 
         awaitStoppedAsRemoved(1);
         write("after");
         awaitApplied(4, List.of("after"));
+    }
+
+    @Test
+    void shouldRestoreSnapshotLogAndMembershipWhenAllMembersRestart() {
+        config = config().setCommitCountToTakeSnapshot(10).build();
+        startFounders();
+        add(4);
+        List<String> operations =
+                IntStream.range(0, 15).mapToObj(i -> "operation " + i).toList();
+        operations.forEach(this::write);
+        List.of(1, 2, 3, 4).forEach(id -> awaitApplied(id, operations));
+        List.of(1, 2, 3, 4).forEach(this::stop);
+
+        // These are a quorum only if they know that member 4 votes, and where it is.
+        List.of(1, 2, 4).forEach(this::start);
+        onOtherHostsOfGroups(4, groups -> groups.addPeer(endpoint(4)));
+
+        List.of(1, 2, 4).forEach(id -> awaitApplied(id, operations));
+        assertThat(member(1).node().getEffectiveMembers().getVotingMembers()).hasSize(4);
     }
 
     @Test

@@ -11,6 +11,7 @@ import dev.rafthttp.microraft.MicroRaftMember;
 import dev.rafthttp.microraft.OperationCodec;
 import dev.rafthttp.microraft.ReplicaStorage;
 import dev.rafthttp.microraft.fixture.Leaders;
+import dev.rafthttp.microraft.store.MemberStore;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
@@ -21,7 +22,10 @@ import io.microraft.RaftNode;
 import io.microraft.RaftNodeStatus;
 import io.microraft.report.RaftNodeReportListener;
 import io.microraft.statemachine.StateMachine;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -54,6 +58,7 @@ abstract class ReplicaFixture extends SidecarFixture {
             .mapToObj(id -> MemberEndpoint.of(id, FreeUrls.next().toString()))
             .toList();
     private final Map<Integer, URI> sidecars = new HashMap<>();
+    private final Map<Integer, MemberStore> stores = new HashMap<>();
     private final Map<Integer, Member> members = new HashMap<>();
 
     enum Setup {
@@ -83,8 +88,26 @@ abstract class ReplicaFixture extends SidecarFixture {
                 .setLeaderHeartbeatTimeoutSecs(20);
     }
 
-    ReplicaStorage storage(int id) {
-        return ReplicaStorage.inMemory();
+    /** Gives a member that has stopped an empty disk. */
+    void loseDisk(int id) {
+        stores.remove(id);
+    }
+
+    private ReplicaStorage storage(int id) {
+        return stores.computeIfAbsent(id, this::openStore).storage();
+    }
+
+    private MemberStore openStore(int id) {
+        try {
+            MemberStore store = MemberStore.open(
+                    Files.createTempDirectory(directory, "store"),
+                    Sidecars.CLUSTER,
+                    endpoint(id).id());
+            running.add(store);
+            return store;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Starts the founders, and makes member 1 their leader. */

@@ -1,0 +1,146 @@
+package dev.rafthttp.microraft.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.microraft.internal.SharedStore;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.Timeouts;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the store's disk space, and what happens to its process. The full disk needs root. */
+class DiskIT {
+    private static final int MIB = 1 << 20;
+
+    @TempDir
+    Path directory;
+
+    @ParameterizedTest
+    @ValueSource(strings = {"group", "snapshot", "entries"})
+    void shouldFreeSpaceWhenStoreIsIdleAfterDeleting(String deleted) throws IOException {
+        try (MemberStore store = Models.open(directory)) {
+            SharedStore.Log log = Models.create(store, 7);
+            String value = "x".repeat(MIB);
+            for (int i = 0; i < 200; i++) {
+                if (deleted.equals("snapshot")) {
+                    log.persistSnapshotChunk(Models.chunk(1, 1, i, 200, value));
+                } else {
+                    log.persistLogEntries(List.of(Models.entry(i + 1, 1, value)));
+                }
+            }
+            log.flush();
+            assertThat(size()).isGreaterThan(200 * MIB);
+
+            if (deleted.equals("group")) {
+                log.close();
+                store.delete(7);
+            } else {
+                log.persistSnapshotChunk(Models.chunk(200, 1, 0, 1, "small"));
+                log.flush();
+                log.truncateLogEntriesUntil(200);
+                log.flush();
+            }
+
+            await().atMost(Timeouts.LONG).ignoreExceptions().until(() -> size() < 10 * MIB);
+        }
+    }
+
+    @Test
+    void shouldLetOtherWritesPassWhenChunkIsLarge() throws IOException {
+        AtomicInteger syncs = new AtomicInteger();
+        try (MemberStore store =
+                MemberStore.open(directory, Models.CLUSTER, Models.MEMBER, rocks -> syncs.incrementAndGet())) {
+            Models.create(store, 7).persistSnapshotChunk(Models.chunk(1, 1, 0, 1, "x".repeat(100 * MIB)));
+        }
+
+        assertThat(syncs).as("batches of at most 3 MiB").hasValueGreaterThan(33);
+    }
+
+    @Test
+    void shouldRefuseSecondProcessAndKeepSyncedEntriesWhenFirstIsKilled(@TempDir Path temporary) throws IOException {
+        for (int acknowledged : List.of(1, 300, 700)) {
+            try (ChildProcess writer = writer(temporary).startPiped()) {
+                BufferedReader output = writer.process().inputReader();
+                long synced = 0;
+                while (synced < acknowledged) {
+                    synced = Long.parseLong(output.readLine());
+                }
+                assertThatThrownBy(() -> Models.open(directory)).hasMessageEndingWith("another process is using it");
+
+                writer.kill();
+
+                try (MemberStore store = Models.open(directory)) {
+                    assertThat(Models.restore(store, 7).getLogEntries().size()).isGreaterThanOrEqualTo(acknowledged);
+                }
+                assertThat(temporary).as("the native library's directory").isEmptyDirectory();
+            }
+        }
+    }
+
+    /** The disk fills up in the write-ahead log, or while RocksDB writes a table in the background. */
+    @ParameterizedTest
+    @ValueSource(ints = {5, 30, 45})
+    void shouldFailAndKeepSyncedEntriesWhenDiskIsFull(int mebibytes, @TempDir Path temporary) {
+        // The second run finds more space, and begins by printing the number of entries.
+        String script = """
+                mount -t tmpfs -o "size=${1}m" tmpfs "$0" && shift && ! "$@" && echo repaired &&
+                mount -o remount,size=200m "$0" && { "$@" | head -n 1; }
+                """;
+        List<Object> words = new ArrayList<>(List.of("unshare", "--mount", "sh", "-c", script, directory, mebibytes));
+        words.addAll(writer(temporary).words());
+
+        Command.Result result = Command.of(words).run();
+
+        assertThat(result.stderr()).contains("IOException: cannot write the store in " + directory);
+        List<String> lines = result.stdout()
+                .lines()
+                .filter(line -> line.matches("\\d+|repaired"))
+                .toList();
+        int repaired = lines.indexOf("repaired");
+        assertThat(Long.parseLong(lines.get(repaired + 1)))
+                .isGreaterThanOrEqualTo(Long.parseLong(lines.get(repaired - 1)))
+                .isGreaterThan(10);
+    }
+
+    private Command writer(Path temporary) {
+        return Jvm.main(List.of("-Djava.io.tmpdir=" + temporary), Writer.class, List.of(directory.toString()));
+    }
+
+    private long size() throws IOException {
+        return Directories.files(directory, ".*").stream()
+                .mapToLong(file -> file.toFile().length())
+                .sum();
+    }
+
+    /** Appends entries of 64 KiB, and prints how many are durable. */
+    static final class Writer {
+        private Writer() {}
+
+        public static void main(String[] args) throws IOException {
+            try (MemberStore store = Models.open(Files.createDirectories(Path.of(args[0])))) {
+                long count = store.groups().isEmpty()
+                        ? 0
+                        : Models.restore(store, 7).getLogEntries().size();
+                SharedStore.Log log = Models.create(store, 7);
+                for (; count < 2000 && !System.out.checkError(); log.flush()) {
+                    System.out.println(count);
+                    log.persistLogEntries(List.of(Models.entry(++count, 1, "x".repeat(64 << 10))));
+                }
+                System.in.read();
+            }
+        }
+    }
+}
