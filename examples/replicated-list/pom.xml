@@ -23,7 +23,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-microraft</artifactId>
+      <artifactId>rafthttp-microraft-store</artifactId>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>

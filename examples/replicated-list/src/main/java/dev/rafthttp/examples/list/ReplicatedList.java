@@ -4,12 +4,14 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.microraft.MemberEndpoint;
 import dev.rafthttp.microraft.MicroRaftMember;
 import dev.rafthttp.microraft.OperationCodec;
-import dev.rafthttp.microraft.ReplicaStorage;
+import dev.rafthttp.microraft.store.MemberStore;
 import io.microraft.MembershipChangeMode;
 import io.microraft.QueryPolicy;
 import io.microraft.RaftNode;
 import io.microraft.exception.RaftException;
 import io.microraft.statemachine.StateMachine;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,10 +21,12 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Replicates a list of words across three members, then adds a fourth member and prints its list. In production, each
- * member would run in its own process, with a durable store.
+ * Replicates a list of words across three members, then adds a fourth member and prints its list. The members keep their
+ * data in {@code list.rafthttp}, or in the directory given as an argument, so a second run continues from the first. In
+ * production, each member would run in its own process.
  */
 public final class ReplicatedList {
+    private static final ClusterId CLUSTER = new ClusterId(0xcafe);
     private static final List<MemberEndpoint> FOUNDERS = List.of(
             MemberEndpoint.of(1, "http://127.0.0.1:12391"),
             MemberEndpoint.of(2, "http://127.0.0.1:12392"),
@@ -30,17 +34,21 @@ public final class ReplicatedList {
 
     private ReplicatedList() {}
 
-    public static void main(String[] args) throws InterruptedException {
+    public static void main(String[] args) throws IOException, InterruptedException {
+        Path data = Path.of(args.length > 0 ? args[0] : "list.rafthttp");
         MemberEndpoint fourth = MemberEndpoint.of(4, "http://127.0.0.1:12394");
-        try (MicroRaftMember a = start(FOUNDERS.get(0));
-                MicroRaftMember b = start(FOUNDERS.get(1));
-                MicroRaftMember c = start(FOUNDERS.get(2))) {
+        try (Member a = start(FOUNDERS.get(0), data.resolve("1"));
+                Member b = start(FOUNDERS.get(1), data.resolve("2"));
+                Member c = start(FOUNDERS.get(2), data.resolve("3"))) {
             List<RaftNode> nodes = new ArrayList<>(List.of(a.node(), b.node(), c.node()));
+            Object stored =
+                    onLeader(nodes, leader -> leader.replicate("").join()).getResult();
+            System.out.println("the list begins as " + stored);
             onLeader(nodes, leader -> leader.replicate("hello").join());
             long written =
                     onLeader(nodes, leader -> leader.replicate("world").join()).getCommitIndex();
 
-            try (MicroRaftMember d = start(fourth)) {
+            try (Member d = start(fourth, data.resolve("4"))) {
                 nodes.add(d.node());
                 onLeader(nodes, leader -> add(leader, fourth));
 
@@ -57,11 +65,24 @@ public final class ReplicatedList {
         }
     }
 
-    private static MicroRaftMember start(MemberEndpoint local) {
-        MicroRaftMember member = MicroRaftMember.builder(new ClusterId(0xcafe), local, FOUNDERS)
-                .build(new Words(), OperationCodec.strings(), ReplicaStorage.inMemory());
+    private static Member start(MemberEndpoint local, Path directory) throws IOException {
+        MemberStore store = MemberStore.open(directory, CLUSTER, local.id());
+        MicroRaftMember member = MicroRaftMember.builder(CLUSTER, local, FOUNDERS)
+                .build(new Words(), OperationCodec.strings(), store.storage());
         member.start();
-        return member;
+        return new Member(member, store);
+    }
+
+    private record Member(MicroRaftMember member, MemberStore store) implements AutoCloseable {
+        RaftNode node() {
+            return member.node();
+        }
+
+        @Override
+        public void close() throws IOException {
+            member.close();
+            store.close();
+        }
     }
 
     private static boolean add(RaftNode leader, MemberEndpoint member) {

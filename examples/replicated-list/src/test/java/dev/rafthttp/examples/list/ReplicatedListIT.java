@@ -5,26 +5,36 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the MicroRaft example program. */
 class ReplicatedListIT {
 
     @Test
-    void shouldReplicateListToAddedMemberAndExit() throws InterruptedException {
+    void shouldReplicateListToAddedMemberAndRestoreItAndExit(@TempDir Path data)
+            throws IOException, InterruptedException {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
         PrintStream stdout = System.out;
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         System.setOut(new PrintStream(printed, true, UTF_8));
         try {
-            ReplicatedList.main(new String[0]);
+            ReplicatedList.main(new String[] {data.toString()});
+            ReplicatedList.main(new String[] {data.toString()});
         } finally {
             System.setOut(stdout);
         }
-        assertThat(printed.toString(UTF_8)).contains("member 4 has [hello, world]");
+        assertThat(printed.toString(UTF_8))
+                .containsSubsequence(
+                        "begins as []",
+                        "member 4 has [hello, world]",
+                        "begins as [hello, world]",
+                        "member 4 has [hello, world]");
         // Check that no thread is left running, because it would prevent the JVM from exiting. A pending query timeout
         // could keep a thread alive for a minute.
         await().pollInSameThread()
