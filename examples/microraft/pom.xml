@@ -32,7 +32,7 @@
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-microraft</artifactId>
+      <artifactId>rafthttp-microraft-store</artifactId>
       <version>${rafthttp.version}</version>
     </dependency>
     <dependency>
@@ -56,6 +56,7 @@
       <version>2.13.2</version>
     </dependency>
     <dependency>
+      <!-- Only to migrate the data of version 0.1. -->
       <groupId>org.xerial</groupId>
       <artifactId>sqlite-jdbc</artifactId>
       <version>3.53.4.0</version>

@@ -183,13 +183,13 @@ spec:
               port: kv
             periodSeconds: 5
             timeoutSeconds: 3
-          # The store keeps its data on the heap, which is half of the memory limit, and its log on disk.
+          # The store keeps its data on the heap, which is half of the memory limit. RocksDB needs up to 128 MiB more.
           resources:
             requests:
               cpu: 100m
-              memory: 512Mi
+              memory: 640Mi
             limits:
-              memory: 512Mi
+              memory: 640Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -199,7 +199,7 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /var/lib/rafthttp
-            # The SQLite driver extracts its native library to /tmp.
+            # RocksDB extracts its native library to /tmp.
             - name: node-tmp
               mountPath: /tmp
       volumes:

@@ -3,7 +3,6 @@ package dev.rafthttp.kvstore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.kvstore.command.StopSignal;
-import dev.rafthttp.microraft.MicroRaftCallback;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.session.ToNode;
 import dev.rafthttp.testkit.ClosedPort;
@@ -121,7 +120,7 @@ class MainTest {
 
         assertThat(node(directory, ClosedPort.URL.toString())).isZero();
 
-        assertThat(directory.resolve("data/raft.db")).exists();
+        assertThat(directory.resolve("data/store")).exists();
     }
 
     @Test
@@ -152,7 +151,7 @@ class MainTest {
     @Test
     @ExpectedErrors({"rejected member", "was removed from the cluster"})
     void shouldExitWithStatus3WhenMemberIsRemoved(@TempDir Path directory) {
-        try (LogLines log = LogLines.of(MicroRaftCallback.class);
+        try (LogLines log = LogLines.named("dev.rafthttp.microraft");
                 SocketServer sidecar = rejectingSidecar(Goodbye.Reason.REASON_REMOVED, "decommissioned")) {
             assertThat(node(directory, sidecar.url().toString())).isEqualTo(3);
 

@@ -2,17 +2,18 @@ package dev.rafthttp.kvstore.kv;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.kvstore.store.MemberDisk;
-import dev.rafthttp.kvstore.store.MemoryDisk;
+import dev.rafthttp.kvstore.command.FatalException;
 import dev.rafthttp.microraft.MemberEndpoint;
+import dev.rafthttp.microraft.store.MemberStore;
 import dev.rafthttp.spi.TransportListener;
-import io.microraft.model.impl.DefaultRaftModelFactory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -27,10 +28,11 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * A cluster whose members all run in this process on free loopback ports. A restarted member keeps its address and its
- * persistent state.
+ * store. The stores are in a temporary directory, which is deleted with the cluster.
  *
  * <p>A single thread must start, kill, restart and close the members. All other methods are thread-safe.
  */
@@ -45,7 +47,8 @@ public final class KvCluster implements AutoCloseable {
     private final RaftGroup group;
     private final SortedMap<MemberId, URI> peerUrls;
     private final Random random;
-    private final Map<MemberId, MemberDisk> disks = new HashMap<>();
+    private final Path directory;
+    private final Map<MemberId, MemberStore> stores = new HashMap<>();
     private final SortedMap<MemberId, KvNode> running = new ConcurrentSkipListMap<>();
     private final SortedMap<MemberId, URI> kvUrls;
     private final Map<MemberId, KvServer> kvServers = new HashMap<>();
@@ -70,7 +73,11 @@ public final class KvCluster implements AutoCloseable {
                         .toList());
         this.kvUrls = serving ? urls(members, free.subList(size, 2 * size)) : Collections.emptySortedMap();
         this.random = new Random(seed);
-        members.forEach(id -> disks.put(id, new MemoryDisk(new DefaultRaftModelFactory())));
+        try {
+            directory = Files.createTempDirectory("rafthttp-demo");
+        } catch (IOException e) {
+            throw new FatalException("cannot create a temporary directory: " + e, e);
+        }
     }
 
     private static List<URI> freeUrls(int count) {
@@ -168,13 +175,25 @@ public final class KvCluster implements AutoCloseable {
         running.values().forEach(KvNode::close);
         running.keySet().forEach(this::stopServing);
         running.clear();
+        try {
+            for (MemberStore store : stores.values()) {
+                store.close();
+            }
+            try (Stream<Path> files = Files.walk(directory)) {
+                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.delete(file);
+                }
+            }
+        } catch (IOException e) {
+            throw new FatalException("cannot delete " + directory + ": " + e, e);
+        }
     }
 
     private KvNode startMember(MemberId id) {
         KvNode node = new KvNode(
                 group,
                 id,
-                disk(id),
+                stores.computeIfAbsent(id, this::openStore).storage(),
                 member -> member.transport(transport -> transport.listener(listeners.apply(id))),
                 new Random(random.nextLong()));
         node.start();
@@ -195,12 +214,12 @@ public final class KvCluster implements AutoCloseable {
         }
     }
 
-    private MemberDisk disk(MemberId id) {
-        MemberDisk disk = disks.get(id);
-        if (disk == null) {
-            throw new IllegalArgumentException("unknown member " + id + "; members are " + disks.keySet());
+    private MemberStore openStore(MemberId id) {
+        try {
+            return MemberStore.open(directory.resolve(id.toString()), CLUSTER, id);
+        } catch (IOException e) {
+            throw new FatalException(String.valueOf(e.getMessage()), e);
         }
-        return disk;
     }
 
     @Override

@@ -5,13 +5,14 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.kvstore.command.FatalException;
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.kvstore.kv.KvNode;
-import dev.rafthttp.kvstore.kv.KvOperations;
 import dev.rafthttp.kvstore.kv.KvServer;
-import dev.rafthttp.kvstore.store.SqliteDisk;
+import dev.rafthttp.kvstore.store.DataDirectory;
 import dev.rafthttp.microraft.MicroRaftMember;
+import dev.rafthttp.microraft.store.MemberStore;
 import dev.rafthttp.sidecarclient.WrongSidecarException;
-import io.microraft.model.impl.DefaultRaftModelFactory;
+import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.FileSystemException;
 import java.security.SecureRandom;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -20,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a single member with its database, sidecar client and HTTP server.
+ * Runs a single member with its store, sidecar client and HTTP server.
  *
  * <p>{@link #start} and {@link #close} must each be called once, from the same thread.
  */
@@ -32,12 +33,12 @@ final class NodeProcess implements AutoCloseable {
     private final NodeOptions options;
     private final StopSignal stop;
     private final AtomicReference<@Nullable FatalException> failure = new AtomicReference<>();
-    private final SqliteDisk disk;
+    private final MemberStore store;
     private final KvNode node;
     private final KvServer server;
 
     /**
-     * Opens and locks the database without starting the member.
+     * Opens and locks the store without starting the member.
      *
      * @param stop triggered when the member cannot continue
      * @throws FatalException if the data directory is in use or cannot be opened
@@ -45,17 +46,17 @@ final class NodeProcess implements AutoCloseable {
     NodeProcess(NodeOptions options, StopSignal stop) {
         this.options = options;
         this.stop = stop;
-        disk = SqliteDisk.open(
-                options.dataDir(),
-                options.group().id(),
-                options.member(),
-                new DefaultRaftModelFactory(),
-                new KvOperations(),
-                this::fail);
         try {
-            node = new KvNode(options.group(), options.member(), disk, this::useSidecar, new SecureRandom());
+            store = DataDirectory.open(options.dataDir(), options.group().id(), options.member());
+        } catch (IOException e) {
+            // The message of a file system exception may be a bare path.
+            throw new FatalException(
+                    e instanceof FileSystemException ? e.toString() : String.valueOf(e.getMessage()), e);
+        }
+        try {
+            node = new KvNode(options.group(), options.member(), store.storage(), this::useSidecar, new SecureRandom());
         } catch (UncheckedIOException | IllegalArgumentException e) {
-            disk.close();
+            closeStore();
             throw new FatalException(String.valueOf(e.getMessage()), e);
         }
         server = new KvServer(node, options.name(), options.listenKv(), options.kvUrls());
@@ -123,6 +124,14 @@ final class NodeProcess implements AutoCloseable {
         server.close();
         node.transferLeadership().join();
         node.close();
-        disk.close();
+        closeStore();
+    }
+
+    private void closeStore() {
+        try {
+            store.close();
+        } catch (IOException e) {
+            LOG.warn("failed to close the {}", store, e);
+        }
     }
 }
