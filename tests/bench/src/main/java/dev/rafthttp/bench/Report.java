@@ -22,6 +22,7 @@ import dev.rafthttp.bench.report.Results;
 import dev.rafthttp.bench.writes.LogLocation;
 import dev.rafthttp.bench.writes.StoreKind;
 import dev.rafthttp.bench.writes.WanRuns;
+import dev.rafthttp.bench.writes.Workload;
 import dev.rafthttp.bench.writes.WriteRuns;
 import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
@@ -139,18 +140,29 @@ final class Report implements Callable<Integer> {
 
         Host host = runner.host();
         PrintWriter progress = runner.progress();
-        WriteRuns warm = writeRuns(List.of(64), 0, 25, launcher);
-        WriteRuns coldAndWarm = writeRuns(List.of(64, 1), quick ? 1 : 5, 40, launcher);
+        WriteRuns warm = writeRuns(List.of(64), 1, 0, 25, launcher);
+        WriteRuns coldAndWarm = writeRuns(List.of(64, 1), 1, quick ? 1 : 5, 40, launcher);
         WanRuns wan = Wan.runs(Math.min(rounds, Wan.ROUNDS), quick, launcher);
         benchmarks.put(Results.GO_STORE, () -> coldAndWarm.measure(GO_STORES, LogLocation.DISK, host, progress));
         benchmarks.put(Results.MICRORAFT_STORE, () -> warm.measure(MICRORAFT_STORES, LogLocation.DISK, host, progress));
+        Results.GROUP_COUNTS.forEach(groups -> benchmarks.put(
+                Results.groups(groups),
+                () -> writeRuns(List.of(64, 1), groups, 0, 25, launcher)
+                        .measure(Results.GROUP_STORES, LogLocation.DISK, host, progress)));
         benchmarks.put(
                 Results.HASHICORP_STORE, () -> warm.measure(HASHICORP_STORES, LogLocation.MEMORY, host, progress));
         benchmarks.put(Results.WAN, () -> wan.measure(host, progress));
         return benchmarks;
     }
 
-    private WriteRuns writeRuns(List<Integer> writers, int firstSeconds, int warmUpSeconds, Path launcher) {
-        return new WriteRuns(writers, 128, firstSeconds, quick ? 0 : warmUpSeconds, quick ? 1 : 2, rounds, launcher);
+    private WriteRuns writeRuns(List<Integer> writers, int groups, int firstSeconds, int warmUpSeconds, Path launcher) {
+        return new WriteRuns(
+                writers,
+                Workload.small(groups),
+                firstSeconds,
+                quick ? 0 : warmUpSeconds,
+                quick ? 1 : 2,
+                rounds,
+                launcher);
     }
 }

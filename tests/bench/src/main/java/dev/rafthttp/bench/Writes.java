@@ -5,6 +5,7 @@ import dev.rafthttp.bench.measure.Host;
 import dev.rafthttp.bench.measure.Lines;
 import dev.rafthttp.bench.writes.LogLocation;
 import dev.rafthttp.bench.writes.StoreKind;
+import dev.rafthttp.bench.writes.Workload;
 import dev.rafthttp.bench.writes.WriteRuns;
 import dev.rafthttp.bench.writes.WriteTable;
 import dev.rafthttp.testkit.Checkout;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** Measures the effect of the transport on the write performance of a replicated store. */
@@ -49,6 +51,16 @@ final class Writes implements Callable<Integer> {
 
     @Option(names = "--size", description = "value size in bytes (default ${DEFAULT-VALUE})")
     private int size = 128;
+
+    @Option(
+            names = "--groups",
+            description = "number of Raft groups, for microraft-groups and sofajraft (default ${DEFAULT-VALUE})")
+    private int groups = 1;
+
+    @Option(
+            names = "--snapshot-interval",
+            description = "writes between the snapshots of a group of microraft-groups (default ${DEFAULT-VALUE})")
+    private int snapshotInterval = Workload.SNAPSHOT_INTERVAL;
 
     @Option(
             names = "--first",
@@ -80,6 +92,12 @@ final class Writes implements Callable<Integer> {
             Arguments.atLeast(spec.commandLine(), "--writers", number, 1);
         }
         Arguments.atLeast(spec.commandLine(), "--size", size, 1);
+        Arguments.atLeast(spec.commandLine(), "--groups", groups, 1);
+        Arguments.atLeast(spec.commandLine(), "--snapshot-interval", snapshotInterval, 1);
+        if (groups > 1 && !kinds.stream().allMatch(StoreKind::hasGroups)) {
+            throw new ParameterException(
+                    spec.commandLine(), "--groups " + groups + " needs --stores microraft-groups or sofajraft");
+        }
         Arguments.atLeast(spec.commandLine(), "--first", firstSeconds, 0);
         Arguments.atLeast(spec.commandLine(), "--warm-up", warmUpSeconds, 0);
         Arguments.atLeast(spec.commandLine(), "--seconds", seconds, 1);
@@ -88,7 +106,14 @@ final class Writes implements Callable<Integer> {
         if (sidecar == null && kinds.stream().anyMatch(StoreKind::hasSidecars)) {
             sidecar = SidecarProcess.install();
         }
-        WriteRuns runs = new WriteRuns(writers, size, firstSeconds, warmUpSeconds, seconds, rounds, sidecar);
+        WriteRuns runs = new WriteRuns(
+                writers,
+                new Workload(size, groups, snapshotInterval),
+                firstSeconds,
+                warmUpSeconds,
+                seconds,
+                rounds,
+                sidecar);
         PrintWriter out = spec.commandLine().getOut();
         PrintWriter err = spec.commandLine().getErr();
         Host host = new Host(err);
@@ -109,7 +134,7 @@ final class Writes implements Callable<Integer> {
         return Lines.format(
                 """
                 %s, %s, %d cores, Java %s with %s.
-                Rounds: %d, with %d B values. Cold figures cover the first %d s, and warm ones %d s after a %d s warm-up.
+                Rounds: %d, with %d B values in %s. Cold figures cover the first %d s, and warm ones %d s after a %d s warm-up.
                 """,
                 launcher == null ? "Commit `" + Checkout.commit() + "`" : "`" + launcher + "`",
                 LocalDate.now(ZoneOffset.UTC),
@@ -118,6 +143,7 @@ final class Writes implements Callable<Integer> {
                 javaOptions.isEmpty() ? "the launcher's default options" : "`" + javaOptions + "`",
                 rounds,
                 size,
+                groups == 1 ? "one group" : groups + " groups",
                 firstSeconds,
                 seconds,
                 warmUpSeconds);

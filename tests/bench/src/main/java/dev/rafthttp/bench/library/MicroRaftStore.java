@@ -7,6 +7,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.kvstore.kv.KvNode;
 import dev.rafthttp.kvstore.kv.RaftGroup;
 import dev.rafthttp.microraft.PeerLink;
+import dev.rafthttp.microraft.store.MemberStore;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -14,16 +15,17 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
-import java.util.function.BiConsumer;
+import java.util.function.ObjLongConsumer;
 import java.util.stream.IntStream;
 
 /** A three-member cluster of the demo's MicroRaft store, with mutual TLS and logs on disk. */
-abstract class MicroRaftStore implements BiConsumer<String, byte[]>, Closeable {
+abstract class MicroRaftStore implements ObjLongConsumer<byte[]>, Closeable {
     static final ClusterId CLUSTER = new ClusterId(1);
     private static final int MEMBERS = 3;
+    private static final int KEYS = 64;
 
     private final List<KvNode> nodes = new ArrayList<>();
-    private final List<LogFile> logs = new ArrayList<>();
+    private final List<MemberStore> stores = new ArrayList<>();
 
     /** Starts the members without waiting for a leader. */
     final void start(Path directory, List<Integer> ports) throws IOException {
@@ -32,12 +34,12 @@ abstract class MicroRaftStore implements BiConsumer<String, byte[]>, Closeable {
         RaftGroup group = RaftGroup.of(CLUSTER, members);
         for (int i = 0; i < MEMBERS; i++) {
             int index = i;
-            LogFile log = new LogFile(CLUSTER, directory.resolve("log-" + i));
-            logs.add(log);
+            MemberStore store = MemberStore.open(directory.resolve("member-" + i), CLUSTER, members.get(i));
+            stores.add(store);
             KvNode node = new KvNode(
                     group,
                     members.get(i),
-                    log,
+                    store.storage(),
                     member -> member.link(callback -> link(index, ports, callback)),
                     // Use a different seed for each member, so that their election timeouts do not expire at the same
                     // time.
@@ -61,20 +63,20 @@ abstract class MicroRaftStore implements BiConsumer<String, byte[]>, Closeable {
     abstract PeerLink link(int index, List<Integer> ports, RaftCallback callback);
 
     @Override
-    public void accept(String key, byte[] value) {
+    public void accept(byte[] value, long number) {
         nodes.stream()
                 .filter(KvNode::isLeader)
                 .max(Comparator.comparingInt(KvNode::term))
                 .orElseThrow(() -> new IllegalStateException("no leader"))
-                .put(key, ByteString.copyFrom(value))
+                .put("key-" + number % KEYS, ByteString.copyFrom(value))
                 .join();
     }
 
     @Override
     public void close() throws IOException {
         nodes.forEach(KvNode::close);
-        for (LogFile log : logs) {
-            log.close();
+        for (MemberStore store : stores) {
+            store.close();
         }
     }
 }

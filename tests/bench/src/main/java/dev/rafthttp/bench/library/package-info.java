@@ -1,4 +1,4 @@
-/** Runs MicroRaft over rafthttp and over gRPC to compare write performance. */
+/** Runs MicroRaft on the shipped store, over rafthttp and over gRPC, to measure its write performance. */
 @NullMarked
 package dev.rafthttp.bench.library;
 

@@ -109,6 +109,9 @@ public final class Page {
 
     private void addTables() {
         addTable(Results.MICRORAFT_STORE, Results.MICRORAFT_STORES, results.fact("disk"));
+        for (int groups : Results.GROUP_COUNTS) {
+            addTable(Results.groups(groups), Results.GROUP_STORES, groups == 1 ? "One group" : groups + " groups");
+        }
         addTable(Results.GO_STORE, Results.GO_STORES, results.fact("disk"));
         addTable(Results.HASHICORP_STORE, Results.HASHICORP_STORES, "Log in memory");
         addTable(Results.WAN, List.of(StoreKind.GO_ETCD, StoreKind.GO_SIDECAR), WanRuns.LINK.toString());

@@ -41,11 +41,20 @@ public final class Results {
     public static final List<StoreKind> GO_STORES = List.of(GO_ETCD, GO_ETCD_MERGED, GO_SIDECAR);
     public static final List<StoreKind> HASHICORP_STORES = List.of(HASHICORP_TCP, HASHICORP_SIDECAR);
     public static final List<StoreKind> MICRORAFT_STORES = List.of(MICRORAFT, MICRORAFT_GRPC);
+    public static final List<StoreKind> GROUP_STORES = List.of(StoreKind.MICRORAFT_GROUPS, StoreKind.SOFAJRAFT);
+
+    /** The numbers of groups with which the {@link #GROUP_STORES} are compared. */
+    public static final List<Integer> GROUP_COUNTS = List.of(1, 32);
 
     private static final MathContext PRECISION = new MathContext(5);
 
     private final Map<String, String> facts = new LinkedHashMap<>();
     private final Map<String, Table> tables = new LinkedHashMap<>();
+
+    /** Returns the name of the table of the {@link #GROUP_STORES}. */
+    public static String groups(int count) {
+        return "groups-" + count;
+    }
 
     public static Results read(Path file) throws IOException {
         Results results = new Results();

@@ -10,8 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BiConsumer;
+import java.util.function.ObjLongConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * printed as a {@link Sample}.
  *
  * <p>The store class must have a constructor that accepts a directory and the member ports. It must implement {@code
- * BiConsumer<String, byte[]>} and block until the write is applied.
+ * ObjLongConsumer<byte[]>} and block until the write is applied. The write's number selects its key or group. The
+ * system properties {@code bench.groups} and {@code bench.snapshotInterval} contain the rest of the {@link Workload}.
  */
 public final class LibraryProcess {
     private static final int MEMBERS = 3;
@@ -52,9 +54,11 @@ public final class LibraryProcess {
         Object store =
                 Class.forName(args[0]).getConstructor(Path.class, List.class).newInstance(Path.of(args[1]), ports);
         @SuppressWarnings("unchecked")
-        BiConsumer<String, byte[]> puts = (BiConsumer<String, byte[]>) store;
+        ObjLongConsumer<byte[]> puts = (ObjLongConsumer<byte[]>) store;
         byte[] value = new byte[Integer.parseInt(args[2])];
-        write(puts, "first", value);
+        for (int group = 0; group < Integer.getInteger("bench.groups"); group++) {
+            write(puts, group, value);
+        }
         System.out.println(Sample.LINE);
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.US_ASCII));
         for (@Nullable String line = input.readLine(); line != null; line = input.readLine()) {
@@ -65,10 +69,11 @@ public final class LibraryProcess {
         ((Closeable) store).close();
     }
 
-    static Sample measure(BiConsumer<String, byte[]> puts, byte[] value, int writers, int seconds)
+    static Sample measure(ObjLongConsumer<byte[]> puts, byte[] value, int writers, int seconds)
             throws InterruptedException {
         List<Writer> load = IntStream.range(0, writers)
-                .<Writer>mapToObj(i -> () -> write(puts, "writer-" + i, value))
+                .mapToObj(AtomicLong::new)
+                .<Writer>map(number -> () -> write(puts, number.getAndAdd(writers), value))
                 .toList();
         ProcessCpu cpu = new ProcessCpu();
         long cpuBefore = cpu.nanos();
@@ -79,11 +84,11 @@ public final class LibraryProcess {
      * Writes a value, retrying while there is no leader. The measured latency therefore includes any time spent waiting
      * for an election.
      */
-    private static void write(BiConsumer<String, byte[]> puts, String key, byte[] value) {
+    private static void write(ObjLongConsumer<byte[]> puts, long number, byte[] value) {
         long end = System.nanoTime() + ELECTION_TIMEOUT_NANOS;
         while (true) {
             try {
-                puts.accept(key, value);
+                puts.accept(value, number);
                 return;
             } catch (RuntimeException e) {
                 if (System.nanoTime() - end > 0) {

@@ -1,5 +1,6 @@
 package dev.rafthttp.bench.writes;
 
+import dev.rafthttp.bench.library.MicroRaftGroupsStore;
 import dev.rafthttp.bench.library.MicroRaftOverGrpc;
 import dev.rafthttp.bench.library.MicroRaftOverRafthttp;
 import java.io.IOException;
@@ -23,7 +24,10 @@ public enum StoreKind {
     HASHICORP_SIDECAR("hashicorp/raft, sidecars"),
 
     MICRORAFT("MicroRaft, rafthttp"),
-    MICRORAFT_GRPC("MicroRaft, gRPC");
+    MICRORAFT_GRPC("MicroRaft, gRPC"),
+
+    MICRORAFT_GROUPS("MicroRaft on rafthttp"),
+    SOFAJRAFT("SOFAJRaft");
 
     private final String title;
 
@@ -46,7 +50,11 @@ public enum StoreKind {
 
     /** Returns whether the store uses a JVM and therefore needs a warm-up. */
     boolean hasJvm() {
-        return hasSidecars() || this == MICRORAFT || this == MICRORAFT_GRPC;
+        return hasSidecars() || this == MICRORAFT || this == MICRORAFT_GRPC || hasGroups();
+    }
+
+    public boolean hasGroups() {
+        return this == MICRORAFT_GROUPS || this == SOFAJRAFT;
     }
 
     /** Builds the program of a Go store. */
@@ -57,14 +65,15 @@ public enum StoreKind {
     /**
      * Starts the store and waits for a leader.
      *
-     * @param size the value size in bytes
      * @param launcher the sidecar launcher, or null if the store has no sidecars
      */
-    Store open(LogLocation log, int size, @Nullable Path launcher) throws IOException {
+    Store open(LogLocation log, Workload workload, @Nullable Path launcher) throws IOException {
         return switch (this) {
-            case MICRORAFT -> new LibraryStore(MicroRaftOverRafthttp.class, log, size);
-            case MICRORAFT_GRPC -> new LibraryStore(MicroRaftOverGrpc.class, log, size);
-            default -> new GoStore(this, log, size, launcher, null);
+            case MICRORAFT -> LibraryStore.of(MicroRaftOverRafthttp.class, log, workload);
+            case MICRORAFT_GRPC -> LibraryStore.of(MicroRaftOverGrpc.class, log, workload);
+            case MICRORAFT_GROUPS -> LibraryStore.of(MicroRaftGroupsStore.class, log, workload);
+            case SOFAJRAFT -> LibraryStore.sofaJRaft(log, workload);
+            default -> new GoStore(this, log, workload.size(), launcher, null);
         };
     }
 

@@ -25,7 +25,6 @@ import org.jspecify.annotations.Nullable;
  * running, and take turns under load, because the speed of a shared machine varies too much between separate runs.
  *
  * @param writers the client counts to measure
- * @param size the value size in bytes
  * @param firstSeconds the duration of the cold measurement right after the first election, or 0 to start each store only once
  * @param warmUpSeconds the duration of the JIT warm-up at the highest client count. Other stores get a second
  * @param seconds the duration of each warm measurement
@@ -33,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record WriteRuns(
         List<Integer> writers,
-        int size,
+        Workload workload,
         int firstSeconds,
         int warmUpSeconds,
         int seconds,
@@ -99,7 +98,7 @@ public record WriteRuns(
 
     private Store restart(StoreKind kind, LogLocation log, Map<StoreKind, Store> running) throws IOException {
         Optional.ofNullable(running.remove(kind)).ifPresent(Store::close);
-        Store store = kind.open(log, size, launcher);
+        Store store = kind.open(log, workload, launcher);
         running.put(kind, store);
         return store;
     }

@@ -6,7 +6,9 @@ import static dev.rafthttp.bench.writes.StoreKind.GO_SIDECAR_UNMERGED;
 import static dev.rafthttp.bench.writes.StoreKind.HASHICORP_SIDECAR;
 import static dev.rafthttp.bench.writes.StoreKind.HASHICORP_TCP;
 import static dev.rafthttp.bench.writes.StoreKind.MICRORAFT;
+import static dev.rafthttp.bench.writes.StoreKind.MICRORAFT_GROUPS;
 import static dev.rafthttp.bench.writes.StoreKind.MICRORAFT_GRPC;
+import static dev.rafthttp.bench.writes.StoreKind.SOFAJRAFT;
 
 import dev.rafthttp.bench.measure.Host;
 import dev.rafthttp.bench.measure.Lines;
@@ -24,7 +26,8 @@ public final class WriteTable {
             ratio(GO_SIDECAR, GO_ETCD),
             ratio(GO_SIDECAR, GO_SIDECAR_UNMERGED),
             ratio(HASHICORP_SIDECAR, HASHICORP_TCP),
-            ratio(MICRORAFT, MICRORAFT_GRPC));
+            ratio(MICRORAFT, MICRORAFT_GRPC),
+            ratio(MICRORAFT_GROUPS, SOFAJRAFT));
 
     private final Host host;
     private final PrintWriter progress;

@@ -3,14 +3,14 @@ package dev.rafthttp.bench.writes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiConsumer;
+import java.util.function.ObjLongConsumer;
 import org.junit.jupiter.api.Test;
 
 class LibraryProcessTest {
     @Test
     void shouldKeepMeasuringWhenLeaderChanges() throws InterruptedException {
         AtomicInteger attempts = new AtomicInteger();
-        BiConsumer<String, byte[]> store = (key, value) -> {
+        ObjLongConsumer<byte[]> store = (value, number) -> {
             if (attempts.incrementAndGet() <= 3) {
                 throw new IllegalStateException("no leader");
             }

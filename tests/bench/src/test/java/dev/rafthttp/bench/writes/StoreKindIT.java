@@ -18,11 +18,15 @@ class StoreKindIT {
         "HASHICORP_TCP, 0",
         "HASHICORP_SIDECAR, 0",
         "MICRORAFT, 3",
-        "MICRORAFT_GRPC, 3"
+        "MICRORAFT_GRPC, 3",
+        "MICRORAFT_GROUPS, 0",
+        "SOFAJRAFT, 0"
     })
     void shouldUseMutualTlsAsDocumented(StoreKind kind, int tlsPorts) throws Exception {
-        try (Store store =
-                kind.open(LogLocation.DISK, 128, Checkout.resolve("apps/dist/target/rafthttp/bin/rafthttp"))) {
+        try (Store store = kind.open(
+                LogLocation.DISK,
+                Workload.small(kind.hasGroups() ? 2 : 1),
+                Checkout.resolve("apps/dist/target/rafthttp/bin/rafthttp"))) {
             assertThat(store.measure(1, 1).figures().get(Figure.WRITES)).isPositive();
             assertThat(TlsPorts.count()).isEqualTo(tlsPorts);
         }
