@@ -3,6 +3,7 @@ package dev.rafthttp.microraft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import io.microraft.MembershipChangeMode;
 import io.microraft.impl.RaftNodeImpl;
 import io.microraft.impl.state.FollowerState;
@@ -22,7 +23,7 @@ class LogBacktrackingTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 4500})
-    void shouldNeedOneRejectionWhenEmptyMemberJoins(int entries) {
+    void shouldNeedTwoRejectionsWhenEmptyMemberJoins(int entries) {
         write(1, entries);
         cluster.losingMessages.addAll(ManualCluster.MEMBERS);
         cluster.node(4).start();
@@ -33,7 +34,7 @@ class LogBacktrackingTest {
         cluster.runUntilIdle();
 
         assertCaughtUp(4, 1);
-        assertThat(rejectionsFrom(4)).hasSizeLessThanOrEqualTo(1);
+        assertThat(rejectionsFrom(4)).hasSizeLessThanOrEqualTo(2);
         assertThat(cluster.delivered)
                 .filteredOn(message -> message.getTo() == 4)
                 .hasSizeLessThan(12);
@@ -69,6 +70,27 @@ class LogBacktrackingTest {
         cluster.runUntilIdle();
 
         assertThat(follower.nextIndex()).isEqualTo(nextIndex).isGreaterThan(50);
+    }
+
+    @Test
+    void shouldStepBackOneEntryWhenRejectionHasNoHint() {
+        write(1, 50);
+        cluster.losingMessages.add(MemberEndpoint.of(3));
+        elect(2);
+        FollowerState follower = cluster.node(2).state().leaderState().getFollowerState(MemberEndpoint.of(3));
+        long nextIndex = follower.nextIndex();
+
+        cluster.deliver(Message.newBuilder()
+                .setType(MessageType.MsgAppResp)
+                .setFrom(3)
+                .setTo(2)
+                .setTerm(2)
+                .setReject(true)
+                .setRejectHint(nextIndex)
+                .build());
+        cluster.runUntilIdle();
+
+        assertThat(follower.nextIndex()).isEqualTo(nextIndex - 1);
     }
 
     private void elect(int id) {
