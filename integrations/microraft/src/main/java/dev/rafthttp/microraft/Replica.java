@@ -3,14 +3,12 @@ package dev.rafthttp.microraft;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.microraft.internal.SharedStore;
-import io.microraft.RaftConfig;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.RaftNode.RaftNodeBuilder;
 import io.microraft.RaftNodeStatus;
 import io.microraft.exception.RaftStoreException;
 import io.microraft.impl.RaftNodeImpl;
-import io.microraft.impl.log.RaftLog;
 import io.microraft.lifecycle.RaftNodeLifecycleAware;
 import io.microraft.model.RaftModelFactory;
 import io.microraft.model.impl.DefaultRaftModelFactory;
@@ -73,7 +71,7 @@ final class Replica {
         Object groupId = group == Envelope.NO_GROUP ? host.cluster() : group;
         RaftpbMapping mapping = new RaftpbMapping(groupId, MODELS, host.operations());
         executor = host.threads().newNodeExecutor();
-        callback = new MicroRaftCallback(host.id(), mapping, host::fail, host.contacts());
+        callback = new MicroRaftCallback(host.id(), mapping, reportedToHost -> {}, host.contacts());
         sender = new Sender(MicroRaftTransport.of(callback, host, group));
 
         ReplicaStorage.Opened opened = storage.open(host, group);
@@ -81,7 +79,7 @@ final class Replica {
         try {
             raft = build(groupId, barrier == null ? opened.store() : barrier, opened.restored(), options);
             checkPlacement();
-            checkCapacity();
+            Restoration.checkCapacity(raft);
         } catch (Throwable e) {
             discardIfUnstarted();
             throw e;
@@ -102,7 +100,7 @@ final class Replica {
             builder.setStore(store);
         }
         if (restored != null) {
-            builder.setRestoredState(restored);
+            builder.setRestoredState(Restoration.withRoleOfSnapshot(restored, MODELS));
         }
         NodeOptions application = new NodeOptions(builder, restored);
         application.apply(options);
@@ -111,21 +109,6 @@ final class Replica {
                 .setTransport(sender)
                 .setRaftNodeReportListener(new Reports(application.listener()))
                 .build();
-    }
-
-    /** MicroRaft restores the log into a ring buffer, and overwrites its start without an error. */
-    private void checkCapacity() {
-        RaftConfig config = raft.getConfig();
-        RaftLog log = raft.state().log();
-        long entries = log.lastLogOrSnapshotIndex() - log.snapshotIndex();
-        int capacity =
-                RaftLog.getLogCapacity(config.getCommitCountToTakeSnapshot(), config.getMaxPendingLogEntryCount());
-        if (entries > capacity) {
-            throw new IllegalArgumentException("cannot restore " + Nodes.nameOf(raft) + ": its log has " + entries
-                    + " entries, but its configuration allows " + capacity
-                    + "; use the former commitCountToTakeSnapshot and maxPendingLogEntryCount, and lower them after a"
-                    + " snapshot");
-        }
     }
 
     private void checkPlacement() {
@@ -280,6 +263,10 @@ final class Replica {
             } else if (report.getReason() == RaftNodeReportReason.ROLE_CHANGE) {
                 // The only voter of a group becomes its leader, and commits, without receiving any message.
                 catchUp.update();
+            } else if (barrier != null
+                    && (report.getReason() == RaftNodeReportReason.TAKE_SNAPSHOT
+                            || report.getReason() == RaftNodeReportReason.INSTALL_SNAPSHOT)) {
+                barrier.onSnapshot(raft.state().log().snapshotEntry());
             }
             if (peers != null) {
                 peers.follow(report);

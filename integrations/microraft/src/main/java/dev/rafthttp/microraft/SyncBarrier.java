@@ -6,6 +6,7 @@ import io.microraft.model.groupop.RaftGroupOp;
 import io.microraft.model.log.LogEntry;
 import io.microraft.model.log.RaftGroupMembersView;
 import io.microraft.model.log.SnapshotChunk;
+import io.microraft.model.log.SnapshotEntry;
 import io.microraft.model.message.AppendEntriesRequest;
 import io.microraft.model.message.RaftMessage;
 import io.microraft.model.persistence.RaftEndpointPersistentState;
@@ -152,6 +153,15 @@ final class SyncBarrier implements RaftStore {
             if (entry.getOperation() instanceof RaftGroupOp) {
                 sync();
             }
+        }
+    }
+
+    /** Must be called once the node has taken or installed a snapshot, and before it acknowledges that. */
+    void onSnapshot(SnapshotEntry snapshot) {
+        try {
+            log.persistIfEmpty(snapshot);
+        } catch (IOException e) {
+            node.fail(e);
         }
     }
 

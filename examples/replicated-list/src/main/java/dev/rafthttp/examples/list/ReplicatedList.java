@@ -134,14 +134,13 @@ public final class ReplicatedList {
 
         @Override
         public void takeSnapshot(long commitIndex, Consumer<Object> chunks) {
-            chunks.accept(""); // A snapshot needs at least one chunk.
             words.forEach(chunks);
         }
 
         @Override
         public void installSnapshot(long commitIndex, List<Object> chunks) {
             words.clear();
-            words.addAll(chunks.subList(1, chunks.size()));
+            words.addAll(chunks);
         }
 
         @Override

@@ -51,7 +51,7 @@ final class Database implements AutoCloseable {
         void visit(long index, ByteString value) throws IOException;
     }
 
-    private Database(StoreDirectory directory, Sync sync) throws IOException, RocksDBException {
+    Database(StoreDirectory directory, Sync sync) throws IOException, RocksDBException {
         this.directory = directory;
         this.sync = sync;
         try {
@@ -70,10 +70,6 @@ final class Database implements AutoCloseable {
             throw e;
         }
         reclaimer = new SpaceReclaimer(rocks, "microraft-" + directory.member() + "-compaction", this::fail);
-    }
-
-    static Database open(StoreDirectory directory, Sync sync) throws IOException, RocksDBException {
-        return new Database(directory, sync);
     }
 
     static void create(Path path) throws RocksDBException {

@@ -34,7 +34,7 @@ import org.rocksdb.RocksDBException;
  * and the store, repair the disk, and open both again.
  *
  * <p>The store uses at most 128 MiB of native memory, however many groups it has. RocksDB's native library is unpacked
- * into {@code java.io.tmpdir}, unless it is on {@code java.library.path}.
+ * into {@code java.io.tmpdir}.
  */
 public final class MemberStore implements AutoCloseable {
     private final StoreDirectory directory;
@@ -75,7 +75,7 @@ public final class MemberStore implements AutoCloseable {
             StoreDirectory directory = StoreDirectory.open(path, cluster, member);
             AutoCloseable opened = directory;
             try {
-                MemberStore store = new MemberStore(directory, Database.open(directory, sync));
+                MemberStore store = new MemberStore(directory, new Database(directory, sync));
                 opened = store;
                 store.findGroups();
                 return store;

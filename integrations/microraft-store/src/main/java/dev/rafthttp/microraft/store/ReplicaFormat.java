@@ -105,13 +105,12 @@ final class ReplicaFormat {
         return operations.readChunk(value);
     }
 
-    /** Describes the snapshot that a chunk belongs to. */
-    ByteString writeSnapshot(SnapshotChunk chunk) {
+    ByteString writeSnapshot(long index, int term, int chunkCount, RaftGroupMembersView members) {
         ByteBuffer header = ByteBuffer.allocate(SNAPSHOT_HEADER_BYTES)
-                .putLong(chunk.getIndex())
-                .putInt(chunk.getTerm())
-                .putInt(chunk.getSnapshotChunkCount());
-        return ByteString.copyFrom(header.flip()).concat(write(chunk.getGroupMembersView()));
+                .putLong(index)
+                .putInt(term)
+                .putInt(chunkCount);
+        return ByteString.copyFrom(header.flip()).concat(write(members));
     }
 
     /** @param snapshot null if there is none, which has the index 0 */

@@ -81,6 +81,7 @@ final class ReplicaLog implements SharedStore.Log {
             for (SnapshotChunk chunk : (List<SnapshotChunk>) snapshot.getOperation()) {
                 persistSnapshotChunk(chunk);
             }
+            persistIfEmpty(snapshot);
         }
         persistLogEntries(state.getLogEntries());
         persistAndFlushTerm(state.getTermPersistentState());
@@ -122,7 +123,8 @@ final class ReplicaLog implements SharedStore.Log {
                     + " is already complete");
         }
         ByteString content = format.writeChunk(chunk);
-        ByteString description = format.writeSnapshot(chunk);
+        ByteString description = format.writeSnapshot(
+                index, chunk.getTerm(), chunk.getSnapshotChunkCount(), chunk.getGroupMembersView());
         int number = chunk.getSnapshotChunkIndex();
         IncompleteSnapshot snapshot = incomplete.get(index);
         // MicroRaft does not delete what it has received of a snapshot before it takes its own at the same index.
@@ -135,6 +137,18 @@ final class ReplicaLog implements SharedStore.Log {
         }
         put(Keys.of(group, Keys.CHUNK, index, number), content);
         snapshot.chunks.set(number);
+    }
+
+    @Override
+    public void persistIfEmpty(SnapshotEntry snapshot) throws IOException {
+        long index = snapshot.getIndex();
+        if (snapshot.getSnapshotChunkCount() == 0 && index > snapshotIndex) {
+            deleteSnapshotChunks(index, 0);
+            ByteString description = format.writeSnapshot(index, snapshot.getTerm(), 0, snapshot.getGroupMembersView());
+            incomplete.put(index, new IncompleteSnapshot(description, 0, new BitSet()));
+            completeSnapshots();
+            truncateLogEntriesUntil(index);
+        }
     }
 
     /** Marks the snapshots that have all their chunks as complete, and deletes the older ones. */

@@ -25,7 +25,10 @@ final class SpaceReclaimer implements AutoCloseable {
     private final RocksDB rocks;
     private final Consumer<RocksDBException> onFailure;
     private final ExecutorService thread;
-    private final CompactRangeOptions options = new CompactRangeOptions();
+
+    /** RocksDB attaches the cancellation flag only when it is first set, which must precede the compaction. */
+    private final CompactRangeOptions options = new CompactRangeOptions().setCanceled(false);
+
     private final AtomicLong deletedBytes = new AtomicLong();
     private final AtomicBoolean isQueued = new AtomicBoolean();
 

@@ -17,10 +17,13 @@ import dev.rafthttp.microraft.internal.SharedStore;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Samples;
+import dev.rafthttp.testkit.Stubs;
 import dev.rafthttp.testkit.Timeouts;
 import io.microraft.RaftConfig;
 import io.microraft.RaftNode;
+import io.microraft.RaftRole;
 import io.microraft.persistence.RestoredRaftState;
+import io.microraft.statemachine.StateMachine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +33,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -83,6 +87,49 @@ class MemberStoreTest {
                 member.start();
                 assertThat(member.node().replicate("x")).succeedsWithin(Timeouts.LONG);
             }
+        }
+    }
+
+    @Test
+    void shouldStartAsVoterWhenCrashHasSeparatedSnapshotFromPromotion() throws IOException {
+        try (MemberStore store = Models.open(directory)) {
+            SharedStore.Log log = Models.open(store, 0).log();
+            log.persistAndFlushLocalEndpoint(Models.local(false));
+            log.persistAndFlushInitialGroupMembers(Models.FACTORY
+                    .createRaftGroupMembersViewBuilder()
+                    .setMembers(List.of(MemberEndpoint.of(2)))
+                    .setVotingMembers(List.of(MemberEndpoint.of(2)))
+                    .build());
+            log.persistSnapshotChunk(Models.chunk(9, 1, 0, 1, ""));
+            log.flush();
+            log.close();
+
+            try (MicroRaftMember member = build(member(Models.CLUSTER), store)) {
+                assertThat(member.node().getReport().join().getResult().getRole())
+                        .isEqualTo(RaftRole.FOLLOWER);
+            }
+        }
+    }
+
+    @Test
+    void shouldTruncateLogWhenSnapshotsHaveNoChunks() throws IOException {
+        StateMachine stateless = Stubs.of(StateMachine.class, (method, arguments) -> null);
+        RaftConfig config =
+                RaftConfig.newBuilder().setCommitCountToTakeSnapshot(10).build();
+        try (MemberStore store = Models.open(directory)) {
+            for (int start = 0; start < 2; start++) {
+                try (MicroRaftMember member = member(Models.CLUSTER)
+                        .raft(raft -> raft.setConfig(config))
+                        .build(stateless, OperationCodec.strings(), store.storage())) {
+                    member.start();
+                    IntStream.range(0, 11)
+                            .forEach(i -> member.node().replicate("x").join());
+                }
+            }
+
+            RestoredRaftState restored = Models.restore(store, 0);
+            assertThat(restored.getSnapshotEntry().getIndex()).isEqualTo(20);
+            assertThat(restored.getLogEntries()).hasSize(2);
         }
     }
 

@@ -2,6 +2,7 @@ package dev.rafthttp.microraft.internal;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import io.microraft.model.log.SnapshotEntry;
 import io.microraft.persistence.RaftStore;
 import io.microraft.persistence.RestoredRaftState;
 import java.io.IOException;
@@ -35,6 +36,9 @@ public interface SharedStore<C> {
          *     the same until the replica writes to a later batch
          */
         CompletableFuture<Void> flushAsync() throws IOException;
+
+        /** Stores a snapshot if it has no chunks. MicroRaft accepts such a snapshot, but passes only chunks to a store. */
+        void persistIfEmpty(SnapshotEntry snapshot) throws IOException;
 
         /** Returns whether all of this replica's writes are durable. */
         boolean isDurable();

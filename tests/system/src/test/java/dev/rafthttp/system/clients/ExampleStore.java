@@ -48,7 +48,7 @@ enum ExampleStore {
                                 .formatted(python, Checkout.resolve("examples/python-raft/node.py")));
                 yield Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));
             }
-            // A killed JVM leaves SQLite's native library in its temporary directory.
+            // A JVM that is killed after a migration leaves SQLite's native library in its temporary directory.
             case MICRORAFT ->
                 Jvm.script(program, Jvm.main(List.of("-Djava.io.tmpdir=" + programs), StoreMain.class, List.of()));
         };

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.microraft.MicroRaftGroups;
 import dev.rafthttp.microraft.OperationCodec;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
@@ -143,6 +144,28 @@ class ReplicaContractIT extends ReplicaFixture {
         awaitStoppedAsRemoved(1);
         write("after");
         awaitApplied(4, List.of("after"));
+    }
+
+    @Test
+    @ExpectedErrors({"rejected member", "removed from the cluster"})
+    void shouldMoveReplicaAndDeleteItsData() throws IOException {
+        startFounders();
+        write("before");
+
+        add(4);
+        change(3, REMOVE_MEMBER);
+        MicroRaftGroups source = member(3).groups();
+        if (source == null) {
+            stop(3);
+        } else {
+            source.remove(GROUP).join();
+        }
+        store(3).delete(source == null ? 0 : GROUP);
+
+        assertThat(store(3).groups()).isEmpty();
+        stop(2);
+        write("after");
+        awaitApplied(4, List.of("before", "after"));
     }
 
     @Test

@@ -94,7 +94,11 @@ abstract class ReplicaFixture extends SidecarFixture {
     }
 
     private ReplicaStorage storage(int id) {
-        return stores.computeIfAbsent(id, this::openStore).storage();
+        return store(id).storage();
+    }
+
+    MemberStore store(int id) {
+        return stores.computeIfAbsent(id, this::openStore);
     }
 
     private MemberStore openStore(int id) {
