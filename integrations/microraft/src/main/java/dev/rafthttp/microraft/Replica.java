@@ -39,6 +39,7 @@ final class Replica {
     private final MicroRaftCallback callback;
     private final Sender sender;
     private final RaftNodeImpl raft;
+    private final AppendBatcher batcher;
     private final RaftNode checked;
     private final CatchUp catchUp;
     private final LeadershipTransfer transfer;
@@ -84,6 +85,7 @@ final class Replica {
             discardIfUnstarted();
             throw e;
         }
+        batcher = new AppendBatcher(raft, barrier == null ? sender::transmit : barrier::send);
         checked = new CheckedNode(raft, host);
         catchUp = new CatchUp(raft);
         transfer = new LeadershipTransfer(raft, sender, host.successors());
@@ -201,10 +203,10 @@ final class Replica {
 
         @Override
         public void send(@Nullable RaftEndpoint target, RaftMessage message) {
-            if (barrier == null || target == null) {
-                transmit(target, message);
+            if (target == null) {
+                transmit(null, message);
             } else {
-                barrier.send(target, message);
+                batcher.send(target, message);
             }
         }
 
@@ -257,6 +259,9 @@ final class Replica {
         public void accept(RaftNodeReport report) {
             if (report.getStatus() == RaftNodeStatus.TERMINATED) {
                 boolean hasFailed = report.getReason() == RaftNodeReportReason.FATAL_FAILURE;
+                if (!hasFailed) {
+                    batcher.flush();
+                }
                 releaseStore(hasFailed);
                 // MicroRaft has yet to notify the store, and completes this future afterward.
                 raft.terminate().thenRun(() -> terminated.complete(hasFailed));

@@ -4,13 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.microraft.fixture.FailingStore;
 import dev.rafthttp.microraft.fixture.NoOpStateMachine;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.testkit.Stubs;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.executor.RaftNodeExecutor;
 import io.microraft.impl.RaftNodeImpl;
 import io.microraft.model.impl.DefaultRaftModelFactory;
+import io.microraft.model.message.RaftMessage;
+import io.microraft.persistence.NopRaftStore;
 import io.microraft.transport.Transport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,6 +27,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Runs nodes and their adapters on the test's thread. Timers of at most a millisecond fire when nothing else is left to
@@ -40,7 +45,16 @@ final class ManualCluster implements RaftNodeExecutor {
     private final Queue<Runnable> tasks = new ArrayDeque<>();
     private final Queue<Runnable> timers = new ArrayDeque<>();
 
+    private boolean isBatching;
+
     private record Member(RaftNodeImpl node, MicroRaftCallback callback, Transport transport) {}
+
+    /** Returns a cluster whose nodes send through an {@link AppendBatcher}, and count their own copy once flushed. */
+    static ManualCluster batching() {
+        ManualCluster cluster = new ManualCluster();
+        cluster.isBatching = true;
+        return cluster;
+    }
 
     RaftNodeImpl node(long id) {
         return members.computeIfAbsent(id, this::newMember).node;
@@ -54,15 +68,22 @@ final class ManualCluster implements RaftNodeExecutor {
         RaftpbMapping mapping = new RaftpbMapping("group", new DefaultRaftModelFactory(), OperationCodec.strings());
         MicroRaftCallback callback = new MicroRaftCallback(new MemberId(id), mapping, removed -> {});
         Transport transport = new MicroRaftTransport(callback, this::deliver);
+        AtomicReference<AppendBatcher> batcher = new AtomicReference<>();
+        Transport batching = Stubs.of(Transport.class, (method, arguments) -> {
+            batcher.get().send((RaftEndpoint) arguments[0], (RaftMessage) arguments[1]);
+            return true;
+        });
         RaftNode node = RaftNode.newBuilder()
                 .setGroupId("group")
                 .setLocalEndpoint(MemberEndpoint.of(id))
                 .setInitialGroupMembers(MEMBERS)
                 .setExecutor(this)
-                .setTransport(transport)
+                .setTransport(isBatching ? batching : transport)
+                .setStore(isBatching ? new FailingStore() : new NopRaftStore())
                 .setStateMachine(new NoOpStateMachine())
                 .build();
         callback.attach(node);
+        batcher.set(new AppendBatcher((RaftNodeImpl) node, transport::send));
         return new Member((RaftNodeImpl) node, callback, transport);
     }
 
