@@ -48,6 +48,8 @@ final class RocksOptions implements AutoCloseable {
                 // The other modes reject a torn write, after which the store must open. Database finds real damage.
                 .setWalRecoveryMode(WALRecoveryMode.PointInTimeRecovery)
                 .setMaxBgErrorResumeCount(0)
+                // Overwriting a log needs no sync of the file system's journal, unlike appending to one.
+                .setRecycleLogFileNum(3)
                 .setWriteBufferSize(16 * MIB)
                 .setMaxWriteBufferNumber(3)
                 .setMaxBytesForLevelBase(64 * MIB)

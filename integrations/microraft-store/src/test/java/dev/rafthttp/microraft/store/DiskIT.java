@@ -7,7 +7,9 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.microraft.internal.SharedStore;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.testkit.Seed;
 import dev.rafthttp.testkit.Timeouts;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -15,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,7 +57,8 @@ class DiskIT {
                 log.flush();
             }
 
-            await().atMost(Timeouts.LONG).ignoreExceptions().until(() -> size() < 10 * MIB);
+            // RocksDB keeps its write-ahead logs for reuse.
+            await().atMost(Timeouts.LONG).ignoreExceptions().until(() -> size() < 70 * MIB);
         }
     }
 
@@ -71,7 +75,7 @@ class DiskIT {
 
     @Test
     void shouldRefuseSecondProcessAndKeepSyncedEntriesWhenFirstIsKilled(@TempDir Path temporary) throws IOException {
-        for (int acknowledged : List.of(1, 300, 700)) {
+        for (int acknowledged : List.of(1, 200, 1200)) {
             try (ChildProcess writer = writer(temporary).startPiped()) {
                 BufferedReader output = writer.process().inputReader();
                 long synced = 0;
@@ -86,6 +90,41 @@ class DiskIT {
                     assertThat(Models.restore(store, 7).getLogEntries().size()).isGreaterThanOrEqualTo(acknowledged);
                 }
                 assertThat(temporary).as("the native library's directory").isEmptyDirectory();
+            }
+        }
+    }
+
+    /** After about 35 MB, RocksDB overwrites an old log, so a torn write is mixed with intact older records. */
+    @Test
+    @ExpectedErrors("the power has failed")
+    void shouldKeepSyncedEntriesWhenPowerFailsWhileLogIsReused() throws IOException {
+        long seed = Seed.or(1);
+        Random random = new Random(seed);
+        for (int round = 0; round < Integer.getInteger("power.rounds", 4); round++) {
+            Path path = directory.resolve("round-" + round);
+            SimulatedDisk disk = new SimulatedDisk(path, random);
+            long[] synced = {0};
+            try (MemberStore store = MemberStore.open(path, Models.CLUSTER, Models.MEMBER, disk)) {
+                SharedStore.Log log = Models.create(store, 7);
+                int last = 90 + random.nextInt(80);
+                assertThatThrownBy(() -> {
+                            for (; ; synced[0]++) {
+                                if (synced[0] == last) {
+                                    disk.powerOff();
+                                }
+                                log.persistLogEntries(
+                                        List.of(Models.entry(synced[0] + 1, 1, "x".repeat(random.nextInt(MIB)))));
+                                log.flush();
+                            }
+                        })
+                        .hasMessageEndingWith("the power has failed");
+            }
+            disk.loseUnsyncedData();
+
+            try (MemberStore store = Models.open(path)) {
+                assertThat(Models.restore(store, 7).getLogEntries().size())
+                        .as(Seed.howToRepeat(seed))
+                        .isGreaterThanOrEqualTo((int) synced[0]);
             }
         }
     }

@@ -3,7 +3,9 @@ package dev.rafthttp.microraft.store;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,15 +17,17 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 /**
- * Records how much of each write-ahead log has been synced, so that a test can destroy the rest. RocksDB syncs its other
- * files by itself.
+ * Remembers the write-ahead logs as of their last sync, so that a test can destroy what was written afterward. RocksDB
+ * syncs its other files by itself.
  */
 final class SimulatedDisk implements Database.Sync {
+    private static final int SECTOR_BYTES = 512;
+
     private final Path directory;
     private final Random random;
-    private final Map<Path, Long> synced = new HashMap<>();
+    private final Map<Path, byte[]> synced = new HashMap<>();
     private final CompletableFuture<Void> poweredOff = new CompletableFuture<>();
-    private volatile boolean isStalled;
+    private volatile boolean isStalling;
 
     SimulatedDisk(Path directory, Random random) {
         this.directory = directory;
@@ -33,16 +37,28 @@ final class SimulatedDisk implements Database.Sync {
     @Override
     public void sync(RocksDB rocks) throws RocksDBException {
         LockSupport.parkNanos(random.nextInt(2_000_000));
-        if (isStalled) {
+        if (!synced.isEmpty()) {
             poweredOff.join();
             throw new RocksDBException("the power has failed");
         }
-        logs().forEach(log -> synced.put(log, log.toFile().length()));
+        if (isStalling) {
+            logs().forEach(this::remember);
+        }
     }
 
-    /** Blocks the next sync until the power fails. */
+    private void remember(Path log) {
+        try {
+            synced.put(log, Files.readAllBytes(log));
+        } catch (NoSuchFileException obsolete) {
+            // RocksDB has written its contents to a table.
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Lets one more sync succeed, and blocks the next one until the power fails. */
     void stall() {
-        isStalled = true;
+        isStalling = true;
     }
 
     void powerOff() {
@@ -50,23 +66,21 @@ final class SimulatedDisk implements Database.Sync {
         poweredOff.complete(null);
     }
 
-    /** Cuts, zeroes or garbles what was not synced. Call it once the store is closed. */
+    /** Drops or garbles some sectors that were not synced, and may cut the file. Call it once the store is closed. */
     void loseUnsyncedData() throws IOException {
-        for (Path log : logs()) {
-            long length = synced.getOrDefault(log, 0L);
-            int unsynced = (int) (Files.size(log) - length);
-            if (unsynced > 0) {
-                int kept = random.nextInt(unsynced);
-                byte[] torn = new byte[1 + random.nextInt(unsynced - kept)];
-                switch (random.nextInt(3)) {
-                    case 0 -> Directories.cut(log, length + kept);
-                    case 1 -> Directories.overwrite(log, length + kept, torn);
-                    default -> {
-                        random.nextBytes(torn);
-                        Directories.overwrite(log, length + kept, torn);
-                    }
+        for (Path log : synced.isEmpty() ? List.<Path>of() : logs()) {
+            byte[] before = synced.getOrDefault(log, new byte[0]);
+            byte[] written = Files.readAllBytes(log);
+            int appended = Math.max(0, written.length - before.length);
+            byte[] after = Arrays.copyOf(before, before.length + random.nextInt(appended + 1));
+            int fate = 0;
+            for (int i = 0; i < Math.min(after.length, written.length); i++) {
+                fate = i % SECTOR_BYTES == 0 ? random.nextInt(3) : fate;
+                if (after[i] != written[i] && fate > 0) {
+                    after[i] = fate == 1 ? written[i] : (byte) random.nextInt();
                 }
             }
+            Files.write(log, after);
         }
         if (random.nextInt(4) == 0) {
             Directories.cut(directory.resolve("synced"), random.nextInt(12));
