@@ -1,6 +1,7 @@
 package dev.rafthttp.microraft;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.concurrent.ContextLoader;
 import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.concurrent.LimitedExecutor;
 import java.util.concurrent.CompletableFuture;
@@ -13,7 +14,6 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,7 +27,7 @@ final class MemberThreads {
     /** Long enough for a slow disk to finish a snapshot. */
     private static final int CLOSE_SECONDS = 30;
 
-    private final @Nullable ClassLoader loader = Thread.currentThread().getContextClassLoader();
+    private final ContextLoader loader = ContextLoader.current();
     private final MemberId member;
     private final ExecutorService pool;
     private final ScheduledExecutorService timer;
@@ -43,8 +43,7 @@ final class MemberThreads {
     }
 
     private Thread newThread(String role, Runnable task) {
-        Thread thread = new Thread(() -> Interrupts.runAsOwner(task), "microraft-" + member + "-" + role);
-        thread.setContextClassLoader(loader);
+        Thread thread = new Thread(loader.wrap(() -> Interrupts.runAsOwner(task)), "microraft-" + member + "-" + role);
         // Otherwise the JVM could exit with a failed node's thread, before the application learns of the failure.
         thread.setDaemon(false);
         return thread;

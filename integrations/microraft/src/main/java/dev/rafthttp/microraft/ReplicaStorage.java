@@ -48,11 +48,7 @@ public final class ReplicaStorage {
         return new ReplicaStorage(null, null, null);
     }
 
-    /**
-     * Not API.
-     *
-     * @hidden
-     */
+    /** Not API: {@code MemberStore} calls this, and it may change in any release. */
     public static ReplicaStorage of(SharedStore<OperationCodec> shared) {
         return new ReplicaStorage(null, null, shared);
     }

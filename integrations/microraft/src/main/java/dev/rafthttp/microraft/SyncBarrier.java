@@ -94,6 +94,7 @@ final class SyncBarrier implements RaftStore {
         }
     }
 
+    @SuppressWarnings("UndefinedEquals") // The writes of one batch share a future.
     private void sendAfterSync(RaftEndpoint target, RaftMessage message) throws IOException {
         // Without a contact, nothing would reveal that the recipient has restarted while the message waited.
         Object contact = node.contactWith(target);

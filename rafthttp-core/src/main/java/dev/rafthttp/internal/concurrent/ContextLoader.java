@@ -14,15 +14,21 @@ public record ContextLoader(@Nullable ClassLoader loader) {
 
     /** Returns a task that runs with this loader, and then restores the previous one. */
     public Runnable wrap(Runnable task) {
-        return () -> {
-            Thread thread = Thread.currentThread();
-            ClassLoader before = thread.getContextClassLoader();
-            thread.setContextClassLoader(loader);
-            try {
-                task.run();
-            } finally {
-                thread.setContextClassLoader(before);
-            }
-        };
+        return () -> call(() -> {
+            task.run();
+            return task;
+        });
+    }
+
+    /** Makes a call with this loader, and then restores the previous one. */
+    public <T, E extends Exception> T call(Interrupts.Call<T, E> call) throws E {
+        Thread thread = Thread.currentThread();
+        ClassLoader before = thread.getContextClassLoader();
+        thread.setContextClassLoader(loader);
+        try {
+            return call.call();
+        } finally {
+            thread.setContextClassLoader(before);
+        }
     }
 }

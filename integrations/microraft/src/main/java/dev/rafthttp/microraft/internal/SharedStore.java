@@ -24,7 +24,7 @@ public interface SharedStore<C> {
      */
     Opened open(ClusterId cluster, MemberId member, long group, C operations) throws IOException;
 
-    /** @param restored the group's durable state, or null if it has none */
+    /** A reserved group. Its restored state is null if it has none. */
     record Opened(Log log, @Nullable RestoredRaftState restored) {}
 
     /** One replica's part of the store. Its writes become durable in order. Confined to the replica's executor. */
