@@ -6,6 +6,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
 import dev.rafthttp.internal.memory.ArrayPool;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
@@ -24,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Collects encoded frames until they are written. Small data is copied into pooled arrays, and large data is
- * referenced. Not thread-safe.
+ * referenced. Of a large message, only the entries that fit in one array are encoded at a time, so that the message is
+ * never in memory twice. Not thread-safe.
  *
  * <p>The writer encodes frames, writes the pieces from {@link #next} until there are none, and calls {@link #clear}.
  */
@@ -50,7 +52,7 @@ public final class FrameBuffer {
      */
     static final int PIECE_BYTES = 128 << 10;
 
-    /** The pool holds enough pages for two 1 MiB writes of small entries. */
+    /** The pool holds enough pages for twenty concurrent writes of large messages. */
     private static final ArrayPool<Page> POOL = new ArrayPool<>(40, Page::new);
 
     private static final byte[] NO_ARRAY = {};
@@ -70,6 +72,7 @@ public final class FrameBuffer {
     /** Size of protobuf's internal buffer. Large enough for a heartbeat or a vote. */
     private static final int MESSAGE_BYTES = 256;
 
+    private static final int ENTRIES_TAG = Message.ENTRIES_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
     private static final int MAX_VARINT_BYTES = 10;
     private static final int GROUP_BITS = 7;
     private static final int GROUP_MASK = 0x7F;
@@ -86,10 +89,14 @@ public final class FrameBuffer {
     private int segmentStart;
     private int reservedBytes;
 
-    private final ArrayDeque<ByteBuffer> segments = new ArrayDeque<>();
+    /** Each element is a {@link ByteBuffer} or a {@link Deferred}. */
+    private final ArrayDeque<Object> segments = new ArrayDeque<>();
 
     /** Total size of the sealed segments. */
     private long sealedBytes;
+
+    /** Holds the deferred entries that are being written. Created when it is first needed. */
+    private @Nullable FrameBuffer window;
 
     // The segment that is currently being split into pieces.
     private @Nullable ByteBuffer large;
@@ -104,24 +111,33 @@ public final class FrameBuffer {
 
     private final ByteOutput dataOutput = new DataOutput();
 
+    /** What precedes each entry of a message. */
+    enum EntryPrefix {
+        /** The length as a u64. */
+        LENGTH,
+        /** The tag and the length of a protobuf field. */
+        FIELD
+    }
+
+    /** Entries that are not encoded yet. Each is removed when it is encoded, so that it can be garbage collected. */
+    private record Deferred(ArrayDeque<Entry> entries, EntryPrefix prefix) {}
+
     /**
-     * Returns the number of bytes of entries that are held in memory twice while a message is being written. Small
-     * values are copied into the buffer, but their originals may not be freed: one large value that is referenced
-     * rather than copied can keep the whole source array reachable.
+     * Returns the number of bytes that may be in memory twice while a message is being written. An entry is encoded as
+     * a whole, and only unknown fields can make its copied part larger than an array.
      */
     public static long copiedBesideOriginal(Message message) {
         if (message.getSerializedSize() <= ARRAY_BYTES) {
             return 0;
         }
-        long copied = 0;
+        long most = 0;
         for (Entry entry : message.getEntriesList()) {
-            copied += CodedOutputStream.computeMessageSize(Message.ENTRIES_FIELD_NUMBER, entry)
-                    - referencedBytes(entry.getData());
             if (mayHaveUnknownFields(entry)) {
-                copied -= referencedBytes(entry.getUnknownFields());
+                long referenced = referencedBytes(entry.getData()) + referencedBytes(entry.getUnknownFields());
+                most = Math.max(most, encodedBytes(entry, EntryPrefix.FIELD) - referenced);
             }
         }
-        return message.getSerializedSize() - copied >= REFERENCE_BYTES ? copied : 0;
+        return most > ARRAY_BYTES ? most : 0;
     }
 
     private static long referencedBytes(ByteString value) {
@@ -167,11 +183,85 @@ public final class FrameBuffer {
 
     /** Appends a message whose serialized size is known. */
     public void putMessage(MessageLite message, int size) {
+        if (size > ARRAY_BYTES && message instanceof Message large && large.getEntriesCount() > 1) {
+            putInParts(large);
+            return;
+        }
         // A message that fits in an array is copied whole, so that it needs only one write.
         reservedBytes = size <= ARRAY_BYTES ? size : 0;
         ensureCapacity(reservedBytes);
         serialize(message);
         reservedBytes = 0;
+    }
+
+    /** Produces the same bytes as the generated code, which writes the fields in the order of their numbers. */
+    private void putInParts(Message message) {
+        Message.Builder rest = message.toBuilder().clearEntries();
+        Message head = rest.clone()
+                .clearCommit()
+                .clearSnapshot()
+                .clearReject()
+                .clearRejectHint()
+                .clearContext()
+                .clearVote()
+                .clearResponses()
+                .setUnknownFields(UnknownFieldSet.getDefaultInstance())
+                .build();
+        serialize(head);
+        putEntries(message, EntryPrefix.FIELD);
+        serialize(rest.clearType()
+                .clearTo()
+                .clearFrom()
+                .clearTerm()
+                .clearLogTerm()
+                .clearIndex()
+                .build());
+    }
+
+    /** Appends a message's entries. If it is large, those that do not fit in the current array are encoded later. */
+    void putEntries(Message message, EntryPrefix prefix) {
+        int count = message.getEntriesCount();
+        boolean mayDefer = count > 1 && message.getSerializedSize() > ARRAY_BYTES;
+        for (int i = 0; i < count; i++) {
+            Entry entry = message.getEntries(i);
+            if (mayDefer && !fits(entry)) {
+                defer(message.getEntriesList().subList(i, count), prefix);
+                return;
+            }
+            putEntry(entry, prefix);
+        }
+    }
+
+    /** Returns whether the current array has room for an entry, and for the fields that follow the last one. */
+    private boolean fits(Entry entry) {
+        int data = entry.getData().size();
+        int copied = entry.getSerializedSize() - (data < REFERENCE_BYTES ? 0 : data);
+        return copied <= array.length - position - MESSAGE_BYTES;
+    }
+
+    private void defer(List<Entry> entries, EntryPrefix prefix) {
+        sealSegment();
+        for (Entry entry : entries) {
+            sealedBytes += encodedBytes(entry, prefix);
+        }
+        segments.add(new Deferred(new ArrayDeque<>(entries), prefix));
+    }
+
+    private static int encodedBytes(Entry entry, EntryPrefix prefix) {
+        return prefix == EntryPrefix.LENGTH
+                ? Long.BYTES + entry.getSerializedSize()
+                : CodedOutputStream.computeMessageSize(Message.ENTRIES_FIELD_NUMBER, entry);
+    }
+
+    private void putEntry(Entry entry, EntryPrefix prefix) {
+        int size = entry.getSerializedSize();
+        if (prefix == EntryPrefix.LENGTH) {
+            putLong(size);
+        } else {
+            putByte(ENTRIES_TAG);
+            putVarint(size);
+        }
+        putEntry(entry, size);
     }
 
     private void serialize(MessageLite message) {
@@ -260,7 +350,15 @@ public final class FrameBuffer {
      */
     public @Nullable ByteBuffer next() {
         if (large == null) {
-            ByteBuffer segment = segments.poll();
+            if (segments.peek() instanceof Deferred deferred) {
+                ByteBuffer piece = nextOf(deferred);
+                if (piece != null) {
+                    return piece;
+                }
+                segments.remove();
+                return next();
+            }
+            ByteBuffer segment = (ByteBuffer) segments.poll();
             if (segment == null) {
                 return lastPiece();
             }
@@ -272,6 +370,23 @@ public final class FrameBuffer {
             largeEnd = segment.limit();
         }
         return nextOf(large);
+    }
+
+    /** Returns the next piece of the entries, or null after the last. Encodes more when the window has been written. */
+    private @Nullable ByteBuffer nextOf(Deferred deferred) {
+        if (window == null) {
+            window = new FrameBuffer();
+        }
+        ByteBuffer piece = window.next();
+        if (piece != null) {
+            return piece;
+        }
+        window.clear();
+        ArrayDeque<Entry> entries = deferred.entries;
+        while (!entries.isEmpty() && (window.size() == 0 || window.fits(entries.element()))) {
+            window.putEntry(entries.remove(), deferred.prefix);
+        }
+        return window.next();
     }
 
     /**
@@ -293,17 +408,21 @@ public final class FrameBuffer {
      */
     private @Nullable ByteBuffer lastPiece() {
         sealSegment();
-        return segments.poll();
+        return (ByteBuffer) segments.poll();
     }
 
     /** Empties the buffer without recycling its arrays, because a failed write may still be reading them. */
     public void discard() {
         pages.clear();
+        window = null;
         clear();
     }
 
     /** Empties the buffer and recycles its arrays. Must not be called while any piece is still in use. */
     public void clear() {
+        if (window != null) {
+            window.clear();
+        }
         segments.clear();
         large = null;
         sealedBytes = 0;
@@ -352,9 +471,18 @@ public final class FrameBuffer {
             reference(ByteBuffer.wrap(from, start, length));
             return;
         }
-        ensureCapacity(length);
-        System.arraycopy(from, start, array, position, length);
-        position += length;
+        for (int copied = 0; copied < length; ) {
+            int count = room(length - copied);
+            System.arraycopy(from, start + copied, array, position, count);
+            position += count;
+            copied += count;
+        }
+    }
+
+    /** Returns how many of the bytes can be copied now, at least one. Copying a value in parts fills every array. */
+    private int room(int bytes) {
+        ensureCapacity(1);
+        return Math.min(bytes, array.length - position);
     }
 
     /** A pooled array and its reusable views. */
@@ -434,13 +562,14 @@ public final class FrameBuffer {
 
         @Override
         public void writeLazy(ByteBuffer value) {
-            int length = value.remaining();
-            if (length < REFERENCE_BYTES) {
-                ensureCapacity(length);
-                value.get(array, position, length);
-                position += length;
-            } else {
+            if (value.remaining() >= REFERENCE_BYTES) {
                 reference(value.duplicate());
+                return;
+            }
+            while (value.hasRemaining()) {
+                int count = room(value.remaining());
+                value.get(array, position, count);
+                position += count;
             }
         }
     }

@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.codec;
 
 import dev.rafthttp.raftpb.ConfState;
-import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
@@ -67,16 +66,9 @@ public final class MsgAppV2Encoder implements FrameEncoder {
     }
 
     private static void encodeAppEntries(Message message, FrameBuffer out) {
-        int count = message.getEntriesCount();
         out.putByte(MsgAppV2Frame.APP_ENTRIES);
-        out.putLong(count);
-
-        for (int i = 0; i < count; i++) {
-            Entry entry = message.getEntries(i);
-            int size = entry.getSerializedSize();
-            out.putLong(size);
-            out.putEntry(entry, size);
-        }
+        out.putLong(message.getEntriesCount());
+        out.putEntries(message, FrameBuffer.EntryPrefix.LENGTH);
         out.putLong(message.getCommit());
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.rafthttp.fixture.RandomMessages;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.EntryType;
 import dev.rafthttp.raftpb.Message;
@@ -74,6 +75,24 @@ class FrameBufferTest {
 
         ByteString bytes = message.toByteString();
         assertThat(Wire.drain(buffer)).isEqualTo(bytes.concat(bytes).concat(bytes));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 100, 22_000, 32_764, 32_950, 70_000})
+    void shouldEncodeMessageLikeProtobufWhenItsEntriesSpanArrays(int size) {
+        RandomMessages random = new RandomMessages(size);
+        for (int round = 0; round < 10; round++) {
+            Message.Builder builder = random.next().toBuilder();
+            Entry entry = Entry.newBuilder().setIndex(-1).setData(data(size)).build();
+            builder.addAllEntries(Collections.nCopies(300_000 / entry.getSerializedSize(), entry));
+            Message message = builder.addEntries(random.entry(1, 2)).build();
+
+            buffer.putMessage(message, message.getSerializedSize());
+            buffer.putMessage(message, message.getSerializedSize());
+
+            assertThat(buffer.size()).isEqualTo(2L * message.getSerializedSize());
+            assertThat(Wire.drain(buffer)).isEqualTo(message.toByteString().concat(message.toByteString()));
+        }
     }
 
     @Test

@@ -92,13 +92,13 @@ class MessageQueueTest {
     }
 
     @Test
-    void shouldChargeSmallEntriesTwiceWhenMessageAlsoHasLargeEntry() {
+    void shouldChargeSmallEntriesOnceWhenMessageAlsoHasLargeEntry() {
         Message.Builder mixed = app(1, 40_000).toBuilder()
                 .addAllEntries(Collections.nCopies(100, app(1, 10_000).getEntries(0)));
 
         queue.offer(queued(mixed.build()));
 
-        assertThat(budget.usedBytes()).isGreaterThan(2_000_000);
+        assertThat(budget.usedBytes()).isBetween(1_040_000L, 1_100_000L);
     }
 
     @Test
