@@ -7,6 +7,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.io.Buffers;
 import dev.rafthttp.internal.memory.DecoderMemory;
 import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.raftpb.Entry;
@@ -231,9 +232,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
         int available = Math.min(remaining(), length - collected);
         int needed = collected + available;
         if (needed > body.length) {
-            long wanted = Math.max(largestBody, 2L * needed);
-            // The old array is not reserved while it is being copied, so limit it to half of the body.
-            int capacity = wanted >= length ? length : (int) Math.min(wanted, length / 2);
+            int capacity = Buffers.grownCapacity(needed, largestBody, length);
             if (!reserve(decodedBytes + capacity, out)) {
                 return false;
             }

@@ -153,9 +153,17 @@ public final class MemoryBudget {
     }
 
     /**
-     * Returns the budget for a heap size. This is normally half of the heap, which leaves the rest for connections,
-     * transient copies and the garbage collector. Heaps below 128 MiB get a smaller share, because the fixed costs do
-     * not shrink with the heap.
+     * Returns the budget for a heap size: half of the heap, or less if the other half is too small for {@link
+     * #RESERVED_HEAP_BYTES} plus half of the budget. That reserve covers the short-lived memory that can be outside
+     * the limit at the same time, which is at most 9/16 of the budget:
+     *
+     * <ul>
+     *   <li>3/8 for the old arrays of growing buffers: half of the largest message for each of the two privileged
+     *       streams, and for a sidecar's session.
+     *   <li>1/8 for the two pools of {@link DecoderMemory}, which may exceed the limit, and 1/16 for their old arrays.
+     * </ul>
+     *
+     * <p>On heaps below 147 MiB, the last sixteenth comes out of {@link #RESERVED_HEAP_BYTES}, and is at most 4 MiB.
      */
     private static long bytesFor(long heapBytes) {
         return Math.max(heapBytes / 8, Math.min(heapBytes / 2, (heapBytes - RESERVED_HEAP_BYTES) / 3 * 2));

@@ -8,6 +8,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.io.Buffers;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.session.FromNode;
 import dev.rafthttp.session.RaftMessage;
@@ -165,7 +166,7 @@ final class FromNodeDecoder {
         if (received == body.length && received < wanted && in.hasRemaining()) {
             // The first array is within the free allowance, and only a full array grows. The header is therefore
             // complete if memory runs out.
-            int capacity = (int) Math.min(wanted, Math.max(Quota.FREE_BYTES, 2L * body.length));
+            int capacity = Buffers.grownCapacity(received + 1, Quota.FREE_BYTES, wanted);
             try {
                 memory.reserve(capacity);
             } catch (MemoryLimitException e) {
