@@ -54,6 +54,7 @@ module dev.rafthttp.core {
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.memory to
             dev.rafthttp.client,
+            dev.rafthttp.microraft,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.net to

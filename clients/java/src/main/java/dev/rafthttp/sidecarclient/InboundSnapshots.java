@@ -8,6 +8,7 @@ import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.concurrent.Stages;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.RateLimitedLogger;
+import dev.rafthttp.internal.memory.SnapshotMemory;
 import dev.rafthttp.internal.snapshot.receive.StagedSnapshot;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import dev.rafthttp.session.FromNode;
@@ -43,11 +44,15 @@ final class InboundSnapshots {
     private final @Nullable SnapshotHandler handler;
     private final @Nullable StagingDirectory directory;
 
+    /** Outlives the sessions, as does a snapshot that waits for the node's executor. */
+    private final SnapshotMemory memory;
+
     InboundSnapshots(
             ClientSession.Context context, @Nullable SnapshotHandler handler, @Nullable SnapshotReceiver receiver) {
         this.context = context;
         this.handler = handler;
         this.directory = receiver == null ? null : new StagingDirectory(receiver);
+        this.memory = new SnapshotMemory(context.limits().snapshotBytes());
     }
 
     /** Deletes the incomplete files that a crash has left in the receiver's directory. Blocks. */
@@ -129,11 +134,27 @@ final class InboundSnapshots {
                             + MAX_IN_MEMORY_BYTES
                             + " bytes; increase the node's heap, or send it with sendSnapshot to a SnapshotReceiver or SnapshotHandler");
         } else {
-            received = new Envelope(
-                    snapshot.peer(), snapshot.group(), Frames.withData(snapshot.message(), data.readAll()));
+            return deliverFromMemory(session, snapshot, data, offer.getInline());
         }
         data.transferTo(OutputStream.nullOutputStream());
         return session.inbox().deliverSnapshot(received, offer.getInline());
+    }
+
+    /** Waits for memory, and passes the message to Raft with its data. The open fetch keeps the offer from expiring. */
+    private CompletionStage<Void> deliverFromMemory(
+            ClientSession session, Envelope snapshot, SnapshotChunks data, boolean isInline) throws Exception {
+        SnapshotMemory.Reservation reservation = memory.reserve(data.size());
+        try {
+            session.await(reservation.granted());
+            Envelope whole = new Envelope(
+                    snapshot.peer(), snapshot.group(), Frames.withData(snapshot.message(), data.readAll()));
+            return session.inbox()
+                    .deliverSnapshot(whole, isInline)
+                    .whenComplete((done, failure) -> reservation.release());
+        } catch (Throwable e) {
+            reservation.release();
+            throw e;
+        }
     }
 
     /** Writes the data to a synced file, and passes that to the node's {@link SnapshotReceiver}. */

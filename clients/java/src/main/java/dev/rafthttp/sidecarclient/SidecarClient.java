@@ -508,6 +508,10 @@ public final class SidecarClient implements RaftTransport {
          * received messages count toward the budget that the transports in this JVM share, which only stalled groups
          * can fill: half the maximum heap size, or less for heaps below 128 MiB.
          *
+         * <p>Received snapshots that the client reads into memory have a separate total of {@code bytes}. Its
+         * default and maximum is half of the shared budget. A snapshot counts until its callback's stage completes.
+         * Further ones wait in order of arrival, and one that exceeds the total is read when no other is in memory.
+         *
          * @param bytes from 1 MiB to the size of that shared budget
          * @throws IllegalArgumentException if {@code bytes} is out of range
          */

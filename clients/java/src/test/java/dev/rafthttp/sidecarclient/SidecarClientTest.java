@@ -35,6 +35,7 @@ import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.session.End;
 import dev.rafthttp.session.FromNode;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.session.Member;
@@ -43,6 +44,7 @@ import dev.rafthttp.session.Ping;
 import dev.rafthttp.session.RaftMessage;
 import dev.rafthttp.session.Ready;
 import dev.rafthttp.session.Result;
+import dev.rafthttp.session.SnapshotOffer;
 import dev.rafthttp.session.ToNode;
 import dev.rafthttp.session.Waiting;
 import dev.rafthttp.session.Welcome;
@@ -739,6 +741,45 @@ class SidecarClientTest {
 
             assertThat(reportsAtEnd).succeedsWithin(TIMEOUT).isEqualTo(i);
         }
+    }
+
+    @Test
+    void shouldReadSnapshotIntoMemoryOnlyWhenTotalHasRoom() throws Exception {
+        BlockingQueue<Long> delivered = new LinkedBlockingQueue<>();
+        CompletableFuture<Void> loaded = new CompletableFuture<>();
+        client = builder().maxMemoryBytes(1 << 20).build(envelope -> {
+            delivered.add(envelope.message().getIndex());
+            return envelope.message().getType() == MsgSnap ? loaded : RaftCallback.ACCEPTED;
+        });
+        Wire sidecar = connect();
+        Wire first = offer(sidecar, 1, (1 << 20) - 10);
+        assertThat(delivered.poll(TIMEOUT.toSeconds(), SECONDS)).isEqualTo(1);
+
+        Wire second = offer(sidecar, 2, 11);
+        sidecar.deliver(message(MsgHeartbeat, 3));
+
+        assertThat(delivered.poll(TIMEOUT.toSeconds(), SECONDS)).isEqualTo(3);
+        await().during(Duration.ofMillis(200)).until(delivered::isEmpty);
+        loaded.complete(null);
+        assertThat(delivered.poll(TIMEOUT.toSeconds(), SECONDS)).isEqualTo(2);
+        assertThat(List.of(first.read(), second.read()))
+                .containsOnly(FromNode.newBuilder()
+                        .setResult(Result.getDefaultInstance())
+                        .build());
+    }
+
+    /** Offers an inline snapshot, and writes its data to the client's fetch. */
+    private Wire offer(Wire session, long index, int bytes) throws Exception {
+        session.write(ToNode.newBuilder()
+                .setSnapshotOffer(SnapshotOffer.newBuilder()
+                        .setId(index)
+                        .setMessage(Frames.encode(new Envelope(PEER, index, message(MsgSnap, index))))
+                        .setInline(true)
+                        .setSize(bytes)));
+        Wire fetch = new Wire();
+        fetch.write(ToNode.newBuilder().setChunk(ByteString.copyFrom(new byte[bytes])));
+        fetch.write(ToNode.newBuilder().setEnd(End.getDefaultInstance()));
+        return fetch;
     }
 
     /** Runs the cases that all clients share. Their file describes the steps. */

@@ -1,14 +1,17 @@
 package dev.rafthttp.microraft;
 
 import dev.rafthttp.Envelope;
+import dev.rafthttp.internal.concurrent.Stages;
 import dev.rafthttp.internal.io.SafeFiles;
 import dev.rafthttp.internal.log.Failures;
+import dev.rafthttp.internal.memory.SnapshotMemory;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -25,6 +28,7 @@ public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
 
     private final Path directory;
     private final boolean isTemporary;
+    private final SnapshotMemory memory;
 
     /**
      * Creates a receiver, and its directory if necessary.
@@ -33,6 +37,11 @@ public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
      * @throws UncheckedIOException if the directory cannot be created
      */
     public ChunkReceiver(@Nullable Path directory) {
+        this(directory, SnapshotMemory.DEFAULT_BYTES);
+    }
+
+    ChunkReceiver(@Nullable Path directory, long maxMemoryBytes) {
+        memory = new SnapshotMemory(maxMemoryBytes);
         isTemporary = directory == null;
         try {
             if (directory != null) {
@@ -52,10 +61,50 @@ public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
         return directory;
     }
 
-    /** @throws IOException if the chunk is corrupt, or larger than a quarter of the heap */
+    /**
+     * Reads a chunk into memory. The chunks of all groups together occupy at most a quarter of the heap until Raft has
+     * accepted them; further ones wait in their files.
+     *
+     * @throws IOException if the chunk is corrupt, or larger than a quarter of the heap. If it had to wait, the stage
+     *     fails instead
+     */
     @Override
     public CompletionStage<Void> receive(Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft)
             throws IOException {
+        // Decoding holds the chunk twice.
+        SnapshotMemory.Reservation reservation = memory.reserve(2 * Files.size(data));
+        try {
+            CompletionStage<Void> accepted = Stages.isDone(reservation.granted())
+                    ? deliver(snapshot, data, raft)
+                    : reservation
+                            .granted()
+                            .thenComposeAsync(
+                                    granted -> deliverLater(snapshot, data, raft), ChunkReceiver::startReader);
+            return accepted.whenComplete((done, failure) -> reservation.release());
+        } catch (Throwable e) {
+            reservation.release();
+            throw e;
+        }
+    }
+
+    /** The thread that frees the memory may be Raft's, which must not read a file. */
+    private static void startReader(Runnable task) {
+        Thread reader = new Thread(task, "rafthttp-chunk-reader");
+        reader.setDaemon(true);
+        reader.start();
+    }
+
+    private static CompletionStage<Void> deliverLater(
+            Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft) {
+        try {
+            return deliver(snapshot, data, raft);
+        } catch (IOException e) {
+            return CompletableFuture.failedStage(e);
+        }
+    }
+
+    private static CompletionStage<Void> deliver(
+            Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft) throws IOException {
         try (InputStream in = Files.newInputStream(data)) {
             return raft.apply(
                     new Envelope(snapshot.peer(), snapshot.group(), ChunkUploads.join(snapshot.message(), in)));

@@ -5,6 +5,7 @@ import static dev.rafthttp.sidecarclient.internal.Connection.CHUNK_BYTES;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.log.LogText;
+import dev.rafthttp.internal.memory.SnapshotMemory;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.session.End;
 import dev.rafthttp.session.FromNode;
@@ -26,6 +27,8 @@ import java.util.function.Consumer;
 record InlineSnapshots(Endpoint endpoint, Welcome session) {
     /** A received snapshot becomes one line, which takes several times its size in memory. */
     private static final int MAX_RECEIVED_BYTES = 16 << 20;
+
+    private static final SnapshotMemory MEMORY = new SnapshotMemory(MAX_RECEIVED_BYTES);
 
     /** @throws IOException unless the recipient's node accepts the snapshot */
     void send(RoutedMessage routed) throws IOException {
@@ -66,8 +69,14 @@ record InlineSnapshots(Endpoint endpoint, Welcome session) {
             SnapshotChunks chunks = connection.fetch(session, offer);
             String error = rejection(chunks.size(), message);
             if (error.isEmpty()) {
-                ByteString data = chunks.readAll();
-                consumer.accept(data.isEmpty() ? message : Frames.withData(message, data));
+                SnapshotMemory.Reservation reservation = MEMORY.reserve(chunks.size());
+                try {
+                    reservation.granted().toCompletableFuture().join();
+                    ByteString data = chunks.readAll();
+                    consumer.accept(data.isEmpty() ? message : Frames.withData(message, data));
+                } finally {
+                    reservation.release();
+                }
             } else {
                 chunks.transferTo(OutputStream.nullOutputStream());
             }
