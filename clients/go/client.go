@@ -10,6 +10,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"log/slog"
 	"sync"
 	"time"
@@ -51,6 +52,10 @@ type Config struct {
 
 	// Merging says whether the sidecar may merge consecutive MsgApp and MsgAppResp messages.
 	Merging Merging
+
+	// SnapshotMemoryBytes limits the total size of the received snapshots that [Snapshot.ReadAll] and the adapters hold
+	// in memory. Further ones wait in order of arrival, and a larger one is read alone. If 0, it is 64 MiB.
+	SnapshotMemoryBytes int64
 
 	// TokenFile names a copy of the sidecar's --node-token-file. It is read for each connection.
 	TokenFile string
@@ -123,6 +128,8 @@ type Client struct {
 	log     *ratelog.Logger
 	losses  *losses
 
+	snapshotMemory *snapshotMemory
+
 	ctx  context.Context // canceled when the client stops
 	stop context.CancelCauseFunc
 
@@ -139,6 +146,9 @@ func Start(config Config, handler Handler) (*Client, error) {
 	if config.Member == 0 {
 		return nil, errors.New("sidecar: Config.Member must not be 0")
 	}
+	if config.SnapshotMemoryBytes < 0 {
+		return nil, fmt.Errorf("sidecar: Config.SnapshotMemoryBytes must be at least 0, but is %d", config.SnapshotMemoryBytes)
+	}
 	dialer, err := newDialer(config)
 	if err != nil {
 		return nil, err
@@ -150,6 +160,8 @@ func Start(config Config, handler Handler) (*Client, error) {
 		log:       ratelog.New(cmp.Or(config.Logger, slog.Default()).With("sidecar", config.URL)),
 		losses:    newLosses(),
 		connected: make(chan struct{}),
+
+		snapshotMemory: newSnapshotMemory(cmp.Or(config.SnapshotMemoryBytes, defaultSnapshotMemoryBytes)),
 	}
 	c.ctx, c.stop = context.WithCancelCause(context.Background())
 	if config.Peers != nil || config.Removed != nil {

@@ -33,6 +33,9 @@ type Snapshot struct {
 
 	// Size is the length of Data in bytes. A sender that does not know it leaves it 0.
 	Size int64
+
+	// reserve waits for memory for a received snapshot. It is idempotent.
+	reserve func() error
 }
 
 // A TooLargeError is returned by [Snapshot.ReadAll] if the data does not fit in memory. The sizes are in bytes.
@@ -44,10 +47,17 @@ func (e *TooLargeError) Error() string {
 
 // ReadAll reads the data of a received snapshot into memory. The limit is half of the memory that the process may use,
 // according to GOMEMLIMIT, its container, ulimit -v and the machine; on systems other than Linux, at most 2 GiB.
+//
+// It first waits until the data fits in [Config.SnapshotMemoryBytes], where it counts until ReceiveSnapshot returns.
 func (s Snapshot) ReadAll() ([]byte, error) {
 	if s.Size > chunkBytes { // Finding the limit takes longer than reading a chunk.
 		if limit := maxInMemoryBytes(); s.Size > limit {
 			return nil, fmt.Errorf("%w; stream it from Snapshot.Data", &TooLargeError{s.Size, limit})
+		}
+	}
+	if s.reserve != nil {
+		if err := s.reserve(); err != nil {
+			return nil, err
 		}
 	}
 	data := make([]byte, s.Size)
@@ -143,7 +153,7 @@ func (s *session) receiveSnapshot(id uint64, snapshot Snapshot) {
 	conn, err := s.openTransfer(ctx, encodeFetchSnapshot(s.id, id))
 	if err == nil && s.Err() == nil {
 		snapshot.Data = &chunkReader{conn: conn, size: snapshot.Size}
-		if err = s.client.handler.ReceiveSnapshot(s, snapshot); err == nil {
+		if err = s.handleSnapshot(snapshot); err == nil {
 			_, err = io.Copy(io.Discard, snapshot.Data) // Success must follow the end of the data.
 		}
 		err = cmp.Or(err, conn.send(encodeResult(err)))
@@ -154,6 +164,21 @@ func (s *session) receiveSnapshot(id uint64, snapshot Snapshot) {
 		s.client.log.Limited("failed to receive a snapshot", "member", hex(snapshot.Member), "group", snapshot.Group,
 			"error", err)
 	}
+}
+
+// handleSnapshot calls the handler, and then releases the memory that it has reserved. While the handler waits for
+// memory, the open fetch keeps the offer from expiring.
+func (s *session) handleSnapshot(snapshot Snapshot) error {
+	handled, done := context.WithCancel(context.Background())
+	defer done()
+	snapshot.reserve = sync.OnceValue(func() error {
+		release, err := s.client.snapshotMemory.reserve(s, snapshot.Size)
+		if err == nil {
+			context.AfterFunc(handled, release)
+		}
+		return err
+	})
+	return s.client.handler.ReceiveSnapshot(s, snapshot)
 }
 
 // A chunkWriter writes data as chunk frames.
