@@ -12,6 +12,7 @@ pub struct Config {
     pub(crate) membership: Option<Membership>,
     /// `None` leaves the choice to the adapter.
     pub(crate) merge: Option<bool>,
+    pub(crate) snapshot_memory_bytes: u64,
     pub(crate) token_file: Option<PathBuf>,
     #[cfg(feature = "tls")]
     pub(crate) tls: Option<crate::tls::Tls>,
@@ -27,6 +28,7 @@ impl Config {
             cluster,
             membership: None,
             merge: None,
+            snapshot_memory_bytes: crate::memory::DEFAULT_BYTES,
             token_file: None,
             #[cfg(feature = "tls")]
             tls: None,
@@ -44,6 +46,14 @@ impl Config {
     /// do in raft-rs. By default, only the raft-rs adapter enables this.
     pub fn merge(mut self, enabled: bool) -> Config {
         self.merge = Some(enabled);
+        self
+    }
+
+    /// Limits the total size of the received snapshots that [`Download::read_to_end`](crate::Download::read_to_end)
+    /// and the raft-rs adapter hold in memory. Further ones wait in order of arrival, and a larger one is read alone.
+    /// The default is 64 MiB.
+    pub fn snapshot_memory_bytes(mut self, bytes: u64) -> Config {
+        self.snapshot_memory_bytes = bytes;
         self
     }
 

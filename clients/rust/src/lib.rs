@@ -8,6 +8,7 @@ mod config;
 mod connection;
 mod error;
 mod event;
+mod memory;
 #[cfg(feature = "openraft")]
 pub mod openraft;
 mod peer;

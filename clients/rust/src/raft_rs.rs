@@ -12,7 +12,7 @@ use raft::eraftpb::{Message, MessageType};
 use raft::{INVALID_ID, RawNode, SnapshotStatus, Storage};
 use tokio::io::AsyncRead;
 use tokio::runtime::{Builder, Handle};
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
 use tokio::task::AbortHandle;
 
 use crate::queue::Queue;
@@ -85,13 +85,17 @@ pub enum Event {
 
 /// Reports to the sender of a snapshot whether Raft accepted it. Dropping it rejects the snapshot.
 #[derive(Debug)]
-pub struct Responder(oneshot::Sender<raft::Result<()>>);
+pub struct Responder {
+    result: oneshot::Sender<raft::Result<()>>,
+    /// Travels with the data, which can wait for the node's thread beyond the end of its session.
+    _reservation: Option<OwnedSemaphorePermit>,
+}
 
 impl Responder {
     /// Responds with the result of `RawNode::step`.
     pub fn respond(self, stepped: raft::Result<()>) {
         // If the session has ended, the transfer has failed already.
-        let _ = self.0.send(stepped);
+        let _ = self.result.send(stepped);
     }
 }
 
@@ -300,7 +304,7 @@ impl Transport {
         let cx = &mut Context::from_waker(&waker);
         while let Poll::Ready(Some(completed)) = self.completed.poll_recv(cx) {
             match completed {
-                Ok(Event::Snapshot(_, Responder(sender))) if sender.is_closed() => {} // Its session has ended.
+                Ok(Event::Snapshot(_, sender)) if sender.result.is_closed() => {} // Its session has ended.
                 Ok(event) => return Ok(Some(event)),
                 Err(failure) => self.snapshot_log.warn(format_args!("{failure}")),
             }
@@ -370,8 +374,9 @@ async fn receive(offer: Offer, envelope: Result<Envelope>, node: &mpsc::Unbounde
     let stepped = session.run(async {
         let mut envelope = envelope?;
         read_data(&mut download, size, &mut envelope.message).await?;
-        let (responder, response) = oneshot::channel();
-        node.send(Ok(Event::Snapshot(envelope, Responder(responder)))).map_err(|_| Error::Closed)?;
+        let (result, response) = oneshot::channel();
+        let responder = Responder { result, _reservation: download.reservation.take() };
+        node.send(Ok(Event::Snapshot(envelope, responder))).map_err(|_| Error::Closed)?;
         let stepped = response.await.map_err(|_| Error::Rejected("the node ignored the snapshot".into()))?;
         stepped.map_err(|error| Error::Rejected(error.to_string()))
     });

@@ -10,6 +10,7 @@ use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::connection::{PING_INTERVAL, Purpose, Reader, SESSION_TIMEOUT, Writer};
+use crate::memory::SnapshotMemory;
 use crate::proto::to_node::Frame;
 use crate::proto::{self, Hello, from_node};
 use crate::snapshot::Offer;
@@ -29,12 +30,14 @@ const MAX_FETCHES: usize = 512;
 pub(crate) struct SessionTask {
     shared: Arc<Shared>,
     config: Config,
+    snapshot_memory: SnapshotMemory,
     stop_reason: Error,
 }
 
 impl SessionTask {
     pub(crate) fn new(shared: Arc<Shared>, config: Config) -> SessionTask {
-        SessionTask { shared, config, stop_reason: Error::Closed }
+        let snapshot_memory = SnapshotMemory::new(config.snapshot_memory_bytes);
+        SessionTask { shared, config, snapshot_memory, stop_reason: Error::Closed }
     }
 
     pub(crate) async fn run(mut self) {
@@ -164,7 +167,8 @@ impl SessionTask {
                         ignored.warn(format_args!("ignored a snapshot: {MAX_FETCHES} are being received"));
                         continue;
                     };
-                    let offer = Offer::new(offer, session.clone(), self.shared.connector.clone(), slot)?;
+                    let (connector, memory) = (self.shared.connector.clone(), self.snapshot_memory.clone());
+                    let offer = Offer::new(offer, session.clone(), connector, memory, slot)?;
                     let bytes = offer.message().raftpb.len();
                     self.deliver(Event::Snapshot(offer), bytes).await;
                 }

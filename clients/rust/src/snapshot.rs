@@ -10,6 +10,7 @@ use tokio::select;
 use tokio::sync::{Notify, OwnedSemaphorePermit, SemaphorePermit};
 
 use crate::connection::{Connector, Purpose, Reader, Writer};
+use crate::memory::SnapshotMemory;
 use crate::proto::from_node::Frame;
 use crate::proto::{self, End, FetchSnapshot, SendSnapshot, SnapshotOffer, to_node};
 use crate::state::SessionHandle;
@@ -85,6 +86,7 @@ pub struct Offer {
     size: u64,
     session: SessionHandle,
     connector: Arc<Connector>,
+    memory: SnapshotMemory,
     slot: OwnedSemaphorePermit,
 }
 
@@ -93,6 +95,7 @@ impl Offer {
         SnapshotOffer { id, message, inline, size }: SnapshotOffer,
         session: SessionHandle,
         connector: Arc<Connector>,
+        memory: SnapshotMemory,
         slot: OwnedSemaphorePermit,
     ) -> Result<Offer> {
         Ok(Offer {
@@ -102,6 +105,7 @@ impl Offer {
             size,
             session,
             connector,
+            memory,
             slot,
         })
     }
@@ -137,6 +141,8 @@ impl Offer {
             size: self.size,
             received: 0,
             end: None,
+            memory: self.memory,
+            reservation: None,
             _slot: self.slot,
         })
     }
@@ -154,6 +160,9 @@ pub struct Download {
     received: u64,
     /// How the data ended.
     end: Option<Result<()>>,
+    memory: SnapshotMemory,
+    /// The memory for the data that was read to the end.
+    pub(crate) reservation: Option<OwnedSemaphorePermit>,
     _slot: OwnedSemaphorePermit,
 }
 
@@ -184,21 +193,28 @@ impl Download {
 
     /// Reads the remaining data into memory. The limit is half of the memory that the process may use, according to
     /// its container, `ulimit -v` and the machine; on systems other than Linux, 2 GiB.
+    ///
+    /// It first waits until the data fits in [`Config::snapshot_memory_bytes`](crate::Config::snapshot_memory_bytes),
+    /// where it counts until the download is accepted, rejected or dropped.
     pub async fn read_to_end(&mut self) -> Result<Vec<u8>> {
-        let (mut data, size) = (Vec::new(), self.size - self.received);
-        // Finding the limit takes longer than reading a chunk.
-        let limit = if size > CHUNK_BYTES as u64 { max_in_memory_bytes() } else { size };
-        let problem = if size > limit {
-            Some(format!("exceeds the in-memory limit of {limit} bytes"))
-        } else {
-            data.try_reserve_exact(size.try_into().unwrap_or(usize::MAX)).err().map(|_| "cannot be allocated".into())
-        };
-        if let Some(problem) = problem {
-            return Err(Error::Rejected(format!(
+        let size = self.size - self.received;
+        let rejected = |problem: &str| {
+            Error::Rejected(format!(
                 "snapshot data of {size} bytes {problem}; send it with send_snapshot, and stream it with \
                  Download::chunk (for raft-rs, enable Transport::stream_snapshots)"
-            )));
+            ))
+        };
+        // Finding the limit takes longer than reading a chunk.
+        let limit = if size > CHUNK_BYTES as u64 { max_in_memory_bytes() } else { size };
+        if size > limit {
+            return Err(rejected(&format!("exceeds the in-memory limit of {limit} bytes")));
         }
+        if self.reservation.is_none() {
+            // The open fetch keeps the offer from expiring.
+            self.reservation = Some(self.session.run(async { Ok(self.memory.reserve(size).await) }).await?);
+        }
+        let mut data = Vec::new();
+        data.try_reserve_exact(size.try_into().unwrap_or(usize::MAX)).map_err(|_| rejected("cannot be allocated"))?;
         while let Some(chunk) = self.chunk().await? {
             data.extend_from_slice(&chunk);
         }

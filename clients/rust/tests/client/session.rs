@@ -270,6 +270,40 @@ async fn sends_no_snapshot_data_before_sidecar_is_ready() {
 }
 
 #[tokio::test]
+async fn reads_snapshots_in_order_when_total_has_room() {
+    let (sidecar, config) = Sidecar::start().await;
+    let (_client, mut events) = Client::start(config.snapshot_memory_bytes(10 << 10)).unwrap();
+    let (mut session, _) = sidecar.session().await;
+    assert!(matches!(next(&mut events).await, Event::Connected));
+    let mut fetch = async |size: usize| {
+        let message = Some(RaftMessage { member: 2, ..RaftMessage::default() });
+        session.write(Out::SnapshotOffer(SnapshotOffer { message, size: size as u64, ..Default::default() })).await;
+        let Event::Snapshot(offer) = next(&mut events).await else { panic!("expected an offer") };
+        let (download, (mut transfer, _)) = tokio::join!(offer.fetch(), sidecar.accept());
+        transfer.write(Out::Chunk(vec![0; size].into())).await;
+        transfer.write(Out::End(Default::default())).await;
+        (download.unwrap(), transfer)
+    };
+    let (mut first, _first) = fetch(6 << 10).await;
+    let (mut oversized, _oversized) = fetch(11 << 10).await;
+    let (mut small, _small) = fetch(1).await;
+    let (mut empty, _empty) = fetch(0).await;
+    let a_while = Duration::from_millis(50);
+
+    first.read_to_end().await.unwrap();
+    let (mut reading_oversized, mut reading_small) = (Box::pin(oversized.read_to_end()), Box::pin(small.read_to_end()));
+    assert!(tokio::time::timeout(a_while, &mut reading_oversized).await.is_err());
+    assert!(tokio::time::timeout(a_while, &mut reading_small).await.is_err());
+    assert!(soon(empty.read_to_end()).await.unwrap().is_empty());
+
+    drop(first);
+    assert_eq!(soon(reading_oversized).await.unwrap().len(), 11 << 10);
+    assert!(tokio::time::timeout(a_while, &mut reading_small).await.is_err());
+    drop(oversized);
+    assert_eq!(soon(reading_small).await.unwrap().len(), 1);
+}
+
+#[tokio::test]
 async fn ignores_surplus_offers() {
     let (_sidecar, mut session, _client, mut events) = connect().await;
     let mut held = Vec::new();
