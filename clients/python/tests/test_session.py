@@ -10,7 +10,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from rafthttp_sidecar import Client, Loss, Message, Peer, SidecarError, _client
+from rafthttp_sidecar import Client, Loss, Message, Peer, SidecarError, Snapshot, _client
 from rafthttp_sidecar import session_pb2 as pb
 from rafthttp_sidecar._connection import Dialer
 from sidecars import Node, read_frame, until, varint
@@ -32,7 +32,7 @@ class SessionTest(unittest.IsolatedAsyncioTestCase):
         self.connections = asyncio.Queue[tuple[asyncio.StreamReader, asyncio.StreamWriter]]()
         server = await asyncio.start_unix_server(lambda *streams: self.connections.put_nowait(streams), path)
         self.addCleanup(server.close)
-        self.node = Node(f"unix:{path}", 1, merge=True)
+        self.node = Node(f"unix:{path}", 1, merge=True, snapshot_memory_bytes=10)
         self.client = self.node.client
         self.addCleanup(self.node.running.cancel)
         await self.accept()
@@ -115,6 +115,35 @@ class SessionTest(unittest.IsolatedAsyncioTestCase):
             await until(lambda: self.node.messages)
 
         self.assertIn("ignored a snapshot", logs.output[0])
+
+    async def test_should_read_snapshots_in_order_when_total_has_room(self) -> None:
+        session, started, read, loaded = self.writer, [], [], asyncio.Semaphore(0)
+
+        async def load(snapshot: Snapshot) -> None:
+            started.append(snapshot.size)
+            read.append(len(await snapshot.read()))
+            await loaded.acquire()
+
+        self.enterContext(mock.patch.object(self.node, "on_snapshot", load))
+        fetches = []
+        for size in 6, 11, 1:
+            offer = pb.SnapshotOffer(message=pb.RaftMessage(member=2), size=size)
+            session.write(delimited(pb.ToNode(snapshot_offer=offer)))
+            await self.accept()
+            self.writer.write(delimited(pb.ToNode(chunk=bytes(size))) + delimited(pb.ToNode(end=pb.End())))
+            fetches.append(self.reader)
+            await until(lambda: size in started)
+
+        for count, fetch in enumerate(fetches, 1):
+            session.write(message(b"heartbeat"))
+            await until(lambda: len(self.node.messages) == count and len(read) >= count)
+            self.assertEqual(read, [6, 11, 1][:count])
+            loaded.release()
+            self.assertEqual(await read_frame(fetch), pb.FromNode(result=pb.Result()))
+
+    async def test_should_reject_snapshot_memory_below_one_byte(self) -> None:
+        with self.assertRaisesRegex(ValueError, "must be at least 1, but is 0"):
+            Client("unix:/absent", 1, 1, self.node, snapshot_memory_bytes=0)
 
     async def test_should_report_recipients_and_repeat_membership_when_session_ends(self) -> None:
         self.client.send(Message(2, b"heartbeat"))

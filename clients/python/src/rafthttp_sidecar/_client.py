@@ -11,6 +11,7 @@ from typing import NoReturn, TypeVar
 
 from . import session_pb2 as pb
 from ._connection import Connection, Dialer, encode
+from ._memory import SnapshotMemory
 from ._system import uptime
 from ._types import Handler, Loss, Message, Peer, RemovedError, SidecarError, Snapshot, WrongMemberError
 
@@ -27,6 +28,7 @@ URGENT_QUEUE_BYTES = 16 << 20  # Must hold a tick's heartbeats of all groups: at
 BULK_QUEUE_BYTES = 32 << 20  # Four followers with 8 MiB in flight.
 WRITE_BYTES = 64 << 10  # The bulk data per write, which an urgent message may have to wait for.
 CHUNK_BYTES = 256 << 10
+SNAPSHOT_MEMORY_BYTES = 64 << 20  # Holds several ordinary snapshots, and fits in a small container.
 MAX_TRANSFERS_PER_MEMBER = 32
 MAX_FETCHES = 512  # A sidecar has at most 256 snapshots on offer, and one more for each of 256 peers.
 MAX_MESSAGE_BYTES = 512 << 20  # No sidecar has a higher size limit.
@@ -126,12 +128,17 @@ class Client:
     `url` is the sidecar's --listen-node: http(s)://HOST:PORT or unix:/PATH. `peers`, if given, replaces the peers in
     the sidecar's options. `token_file` is reread for each connection. `tls` is a PEM CA file or an SSLContext; by
     default, https trusts the system's CAs. `merge` lets the sidecar merge consecutive MsgApp and MsgAppResp messages,
-    which must then mean what they do in go.etcd.io/raft.
+    which must then mean what they do in go.etcd.io/raft. `snapshot_memory_bytes` limits the total size of the snapshots
+    that `Snapshot.read` holds in memory. Further ones wait in order of arrival, and a larger one is read alone.
     """
 
     def __init__(self, url: str, member: int, cluster: int, handler: Handler, *, peers: Iterable[Peer] | None = None,
                  merge: bool = False, token_file: str | os.PathLike[str] | None = None,
-                 tls: str | os.PathLike[str] | ssl.SSLContext | None = None) -> None:
+                 tls: str | os.PathLike[str] | ssl.SSLContext | None = None,
+                 snapshot_memory_bytes: int = SNAPSHOT_MEMORY_BYTES) -> None:
+        if snapshot_memory_bytes < 1:
+            raise ValueError(f"snapshot_memory_bytes must be at least 1, but is {snapshot_memory_bytes}")
+        self._snapshot_memory = SnapshotMemory(snapshot_memory_bytes)
         if tls is not None and not isinstance(tls, ssl.SSLContext):
             tls = ssl.create_default_context(cafile=tls)
             # Accept what the other clients accept. The defaults reject an intermediate CA before Python 3.13, and
@@ -407,10 +414,10 @@ class Client:
             async with self._dialer.connect() as connection:
                 request = pb.FetchSnapshot(session=session.id, id=offer.id)
                 await connection.write(encode(pb.FromNode(fetch_snapshot=request)))
-                snapshot = Snapshot(message, offer.inline, offer.size, chunks(connection))
+                data = chunks(connection)
                 try:
-                    await self._handler.on_snapshot(snapshot)
-                    async for _ in snapshot.chunks:  # Success must follow the end of the data.
+                    await self._handle_snapshot(offer, message, connection, data)
+                    async for _ in data:  # Success must follow the end of the data.
                         pass
                     if not complete:
                         raise SidecarError("the snapshot data is incomplete")
@@ -423,6 +430,21 @@ class Client:
         except SidecarError as failure:
             if not error:
                 self._warn("snapshot", f"failed to receive a snapshot from {message.member:x}: {failure}")
+
+    async def _handle_snapshot(self, offer: pb.SnapshotOffer, message: Message, connection: Connection,
+                               data: AsyncIterator[bytes]) -> None:
+        """Calls the handler, and then releases the memory that it has reserved."""
+        is_reserved = False
+
+        async def reserve() -> None:
+            nonlocal is_reserved
+            if not is_reserved:
+                with connection.paused():  # The open fetch keeps the offer from expiring.
+                    await reservation.enter_async_context(self._snapshot_memory.reserve(offer.size))
+                is_reserved = True
+
+        async with contextlib.AsyncExitStack() as reservation:
+            await self._handler.on_snapshot(Snapshot(message, offer.inline, offer.size, data, reserve))
 
     def _report(self, loss: Loss) -> None:
         if loss.detail:

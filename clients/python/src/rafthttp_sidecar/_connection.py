@@ -5,6 +5,7 @@ import ssl
 import urllib.parse
 from collections.abc import AsyncIterator, Iterator
 from pathlib import Path
+from typing import cast
 
 from google.protobuf.message import DecodeError
 
@@ -46,6 +47,20 @@ class Connection:
         self._reader, self._writer = reader, writer
         self._buffer = bytearray()
         self.max_frame_bytes = BASE_FRAME_BYTES
+
+    @contextlib.contextmanager
+    def paused(self) -> Iterator[None]:
+        """Leaves the input in the socket. The stream would otherwise buffer it, although nobody reads."""
+        transport = cast(asyncio.Transport, self._writer.transport)
+        if transport.is_closing() or not transport.is_reading():
+            yield
+            return
+        transport.pause_reading()
+        try:
+            yield
+        finally:
+            if not transport.is_closing():
+                transport.resume_reading()
 
     async def read(self, silence_seconds: float | None = None) -> pb.ToNode:
         with _as_sidecar_error():

@@ -1,7 +1,7 @@
 import abc
 import enum
-from collections.abc import AsyncIterator
-from dataclasses import dataclass
+from collections.abc import AsyncIterator, Awaitable, Callable
+from dataclasses import dataclass, field
 
 from ._system import max_in_memory_bytes
 
@@ -62,14 +62,21 @@ class Snapshot:
     inline: bool  # Whether the data must be put back into the message's snapshot.data.
     size: int  # In bytes.
     chunks: AsyncIterator[bytes]
+    _reserve: Callable[[], Awaitable[None]] | None = field(default=None, repr=False, compare=False)
 
     async def read(self) -> bytearray:
         """Reads the remaining chunks into memory. The limit is half of the memory that the process may use, according
-        to its container, `ulimit -v` and the machine; on systems other than Linux, 2 GiB."""
+        to its container, `ulimit -v` and the machine; on systems other than Linux, 2 GiB.
+
+        It first waits until the data fits in the client's `snapshot_memory_bytes`, where it counts until
+        `Handler.on_snapshot` returns.
+        """
         remedy = "stream it from Snapshot.chunks"
         if self.size > ALWAYS_FITS_BYTES and self.size > (limit := max_in_memory_bytes()):
             raise SidecarError(f"snapshot data of {self.size} bytes exceeds the in-memory limit of {limit} bytes; "
                                f"{remedy}")
+        if self._reserve:
+            await self._reserve()
         data = bytearray()
         try:
             async for chunk in self.chunks:
