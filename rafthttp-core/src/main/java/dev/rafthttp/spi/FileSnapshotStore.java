@@ -72,7 +72,7 @@ public final class FileSnapshotStore implements SnapshotReceiver {
     /**
      * Creates a store. If the directory does not exist, it is created, and only its owner can access it.
      *
-     * @param maxBytes the quota for all files in the directory. Each transfer in progress may exceed it by 8 MiB
+     * @param maxBytes the quota for all files in the directory, including the space that transfers have reserved
      * @throws UncheckedIOException if the directory cannot be created, or, on a platform that syncs directories, cannot
      *     be written or synced. A full disk is no error
      */
@@ -102,7 +102,7 @@ public final class FileSnapshotStore implements SnapshotReceiver {
             SafeFiles.createDirectories(directory);
             return directory.toRealPath();
         } catch (IOException e) {
-            SafeFiles.throwUnlessOutOfSpace(e);
+            SafeFiles.throwUnlessOutOfSpace(e, directory);
             // The transport tries again for each snapshot.
             return directory.toAbsolutePath();
         }

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.io;
 
+import dev.rafthttp.internal.log.Failures;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -18,19 +19,23 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Size-limited reads, private files, and durable directory operations. All methods block. */
 public final class SafeFiles {
+    private static final Logger LOG = LoggerFactory.getLogger(SafeFiles.class);
+
     private static final String PRIVATE_FILE = "rw-------";
     private static final String PRIVATE_DIRECTORY = "rwx------";
 
-    /** The texts of ENOSPC and EDQUOT, for which Java has neither exception classes nor codes. */
-    private static final Pattern OUT_OF_SPACE = Pattern.compile("(?i)no space left on device|quota exceeded");
+    /** A disk with less space counts as full, because file systems fail writes before their last block is used. */
+    private static final long FULL_DISK_BYTES = 1 << 20;
 
     private SafeFiles() {}
 
@@ -50,18 +55,23 @@ public final class SafeFiles {
         }
     }
 
-    /** Lists a directory sorted by name, skipping files that are deleted concurrently. */
+    /** Lists a directory sorted by name. Skips files that are deleted concurrently, but not those that are renamed. */
     public static SortedMap<Path, BasicFileAttributes> list(Path directory) throws IOException {
         SortedMap<Path, BasicFileAttributes> all = new TreeMap<>();
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
-            for (Path file : files) {
-                try {
-                    all.put(file, Files.readAttributes(file, BasicFileAttributes.class));
-                } catch (NoSuchFileException deletedMeanwhile) {
-                    // Skip the deleted file.
+        Set<Path> seen = new HashSet<>();
+        boolean mayHaveMissed;
+        do {
+            mayHaveMissed = false;
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, seen::add)) {
+                for (Path file : files) {
+                    try {
+                        all.put(file, Files.readAttributes(file, BasicFileAttributes.class));
+                    } catch (NoSuchFileException deletedOrRenamed) {
+                        mayHaveMissed = true;
+                    }
                 }
             }
-        }
+        } while (mayHaveMissed);
         return all;
     }
 
@@ -118,25 +128,58 @@ public final class SafeFiles {
             return;
         }
         try (FileChannel channel = openPrivate(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-            channel.write(ByteBuffer.allocate(1));
-            channel.force(true);
+            if (writeOrWarn(channel, file)) {
+                channel.force(true);
+            }
         } catch (IOException e) {
-            throwUnlessOutOfSpace(e);
+            throwUnlessOutOfSpace(e, file);
         } finally {
             Files.deleteIfExists(file);
         }
         try {
             sync(file.toAbsolutePath().resolveSibling(""));
         } catch (IOException e) {
-            throwUnlessOutOfSpace(e);
+            throwUnlessOutOfSpace(e, file);
         }
     }
 
-    /** Throws the failure, unless its cause is a full disk or an exhausted disk quota. */
-    public static void throwUnlessOutOfSpace(IOException failure) throws IOException {
-        String reason = failure instanceof FileSystemException named ? named.getReason() : failure.getMessage();
-        if (reason == null || !OUT_OF_SPACE.matcher(reason).find()) {
+    /** A file that could be created proves its directory writable. A user's quota does not show in the free space. */
+    private static boolean writeOrWarn(FileChannel channel, Path file) {
+        try {
+            channel.write(ByteBuffer.allocate(1));
+            return true;
+        } catch (IOException e) {
+            LOG.warn("cannot write {}: {}; the disk or its quota may be full", file, Failures.brief(e));
+            return false;
+        }
+    }
+
+    /** Throws the failure to write a file or directory, unless {@linkplain #isOutOfSpace a full disk} explains it. */
+    public static void throwUnlessOutOfSpace(IOException failure, Path path) throws IOException {
+        if (!isOutOfSpace(failure, path)) {
             throw failure;
+        }
+    }
+
+    /**
+     * Returns whether a full disk explains the failure to write a file or directory. The disk is measured, because Java
+     * has neither an exception class nor a code for ENOSPC, and the C library translates its text.
+     */
+    public static boolean isOutOfSpace(IOException failure, Path path) {
+        // The errors that have a class of their own, such as a missing permission, are something else.
+        if (failure.getClass() != IOException.class && failure.getClass() != FileSystemException.class) {
+            return false;
+        }
+        Path existing = path.toAbsolutePath();
+        while (!Files.exists(existing) && existing.getParent() != null) {
+            existing = existing.getParent();
+        }
+        try {
+            FileStore disk = Files.getFileStore(existing);
+            return Files.isWritable(existing) && disk.getTotalSpace() > 0 && disk.getUsableSpace() < FULL_DISK_BYTES;
+        } catch (IOException unmeasurable) {
+            failure.addSuppressed(unmeasurable);
+            return false;
         }
     }
 

@@ -1,11 +1,16 @@
 package dev.rafthttp.internal.io;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import com.google.common.jimfs.Configuration;
+import com.google.common.jimfs.Jimfs;
 import dev.rafthttp.internal.tls.TlsErrors;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -51,6 +56,23 @@ class SafeFilesTest {
 
         assertThat(file).hasContent("x");
         assertThat(mode(file)).isEqualTo("rw-------");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"No space left on device", "Auf dem Gerät ist kein Speicherplatz mehr verfügbar"})
+    void shouldRecognizeFullDiskByItsFreeSpaceAlone(String text) throws IOException {
+        int size = 4 << 20;
+        try (FileSystem disk = Jimfs.newFileSystem(
+                Configuration.unix().toBuilder().setMaxSize(size).build())) {
+            Path file = disk.getPath("/missing/file");
+            assertThatIOException().isThrownBy(() -> SafeFiles.throwUnlessOutOfSpace(new IOException(text), file));
+
+            Files.write(disk.getPath("/filler"), new byte[size]);
+
+            assertThat(SafeFiles.isOutOfSpace(new IOException(text), file)).isTrue();
+            assertThat(SafeFiles.isOutOfSpace(new AccessDeniedException(text), file))
+                    .isFalse();
+        }
     }
 
     private static String mode(Path path) throws IOException {

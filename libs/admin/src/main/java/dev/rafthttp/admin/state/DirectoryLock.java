@@ -1,6 +1,7 @@
 package dev.rafthttp.admin.state;
 
 import dev.rafthttp.internal.io.SafeFiles;
+import dev.rafthttp.internal.log.Failures;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -14,6 +15,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An exclusive lock on a directory, both across processes and within this process.
@@ -22,6 +25,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * The file is left in place and identifies the current or last holder.
  */
 final class DirectoryLock implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(DirectoryLock.class);
+
     static final String NAME = "rafthttp.lock";
 
     /**
@@ -90,7 +95,7 @@ final class DirectoryLock implements AutoCloseable {
                 channel.write(ByteBuffer.wrap(self.getBytes(StandardCharsets.UTF_8)), 0);
             } catch (IOException e) {
                 // The lock works without the holder's name.
-                SafeFiles.throwUnlessOutOfSpace(e);
+                LOG.warn("cannot write {}: {}", directory.resolve(NAME), Failures.brief(e));
             }
             return new DirectoryLock(directory, channel);
         } catch (IOException | RuntimeException e) {
