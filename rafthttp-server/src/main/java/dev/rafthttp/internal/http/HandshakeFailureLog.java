@@ -42,7 +42,7 @@ final class HandshakeFailureLog implements SslHandshakeListener {
         // A timeout, a shutdown and a rejection without an alert look the same from here.
         CLOSED(
                 "client closed the connection during the handshake; see the client's log for the cause",
-                "broken pipe|connection reset|user_canceled|close_notify"),
+                "user_canceled|close_notify"),
         REJECTED_BY_CLIENT("client rejected the server certificate or TLS version", "received fatal alert"),
         NO_TLS("client sent plaintext; check that its URL uses https", "plaintext connection"),
         OTHER("handshake failed", "");
@@ -70,7 +70,7 @@ final class HandshakeFailureLog implements SslHandshakeListener {
                     return NOT_YET_VALID;
                 }
             }
-            // The C library translates "Broken pipe", so recognize a socket's failure by its type as well.
+            // The C library translates "Broken pipe", so recognize a socket's failure by its type.
             if (failure.getCause() instanceof EOFException || failure.getCause() instanceof SocketException) {
                 return CLOSED;
             }

@@ -39,7 +39,6 @@ class HandshakeFailureLogTest {
                         + " no path | client certificate is not trusted",
                 "Received fatal alert: certificate_unknown | client rejected the server certificate",
                 "Unrecognized SSL message, plaintext connection? | client sent plaintext",
-                "Broken pipe | client closed the connection during the handshake",
                 "Received fatal alert: user_canceled | client closed the connection during the handshake",
                 "Received close_notify during handshake | client closed the connection during the handshake",
                 "anything else | handshake failed",

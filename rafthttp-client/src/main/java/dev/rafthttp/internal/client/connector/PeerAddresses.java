@@ -41,8 +41,8 @@ import org.slf4j.LoggerFactory;
  *   any of these, from Java's negative cache       (the host only)
  * </pre>
  *
- * Unrecognized text, such as a localized message, is treated as a temporary failure. Dialing a stale address is less
- * harmful than not dialing a valid one.
+ * The C library translates these texts, so the first is also recognized in the language of this process. Unrecognized
+ * text is treated as a temporary failure. Dialing a stale address is less harmful than not dialing a valid one.
  */
 public final class PeerAddresses implements SocketAddressResolver {
     private static final Logger LOG = LoggerFactory.getLogger(PeerAddresses.class);
@@ -52,9 +52,6 @@ public final class PeerAddresses implements SocketAddressResolver {
      * milliseconds.
      */
     static final Duration FALLBACK_DELAY = Duration.ofMillis(200);
-
-    /** The glibc and musl messages for EAI_NONAME (the name does not exist). */
-    private static final List<String> NO_SUCH_NAME = List.of(": Name or service not known", ": Name does not resolve");
 
     /**
      * The maximum number of cached host names. A limit is needed because remotes can advertise any number of names over
@@ -186,8 +183,10 @@ public final class PeerAddresses implements SocketAddressResolver {
         private void resolved(List<InetAddress> addresses, @Nullable Throwable failure) {
             List<InetAddress> last;
             List<PendingDial> dials;
+            boolean isDefinite = failure == null
+                    || (failure instanceof UnknownHostException unknown && NoSuchName.isCauseOf(unknown));
             synchronized (this) {
-                if (failure == null || isNoSuchName(failure)) {
+                if (isDefinite) {
                     cached = addresses;
                 }
                 last = cached;
@@ -207,12 +206,6 @@ public final class PeerAddresses implements SocketAddressResolver {
                     dial.promise.failed(failure);
                 }
             }
-        }
-
-        private static boolean isNoSuchName(Throwable failure) {
-            String message = String.valueOf(failure.getMessage());
-            return failure instanceof UnknownHostException
-                    && NO_SUCH_NAME.stream().anyMatch(message::endsWith);
         }
 
         private void onTimeout(PendingDial dial) {

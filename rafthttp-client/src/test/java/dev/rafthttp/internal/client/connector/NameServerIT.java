@@ -7,8 +7,9 @@ import dev.rafthttp.testkit.Jvm;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests {@link PeerAddresses} with the real JDK and C library resolvers against a failing name server. Requires root.
@@ -17,8 +18,9 @@ class NameServerIT {
     @TempDir
     private Path directory;
 
-    @Test
-    void shouldUseCachedAddressUntilNameServerReturnsNxdomain() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"en", "de"})
+    void shouldUseCachedAddressUntilNameServerReturnsNxdomain(String language) throws Exception {
         Path config = directory.resolve("resolv.conf");
         Files.writeString(config, "nameserver 127.0.0.1\noptions timeout:10 attempts:1\n");
         String script = "ip link set lo up && mount --bind \"$1\" /etc/resolv.conf && shift && exec \"$@\"";
@@ -28,7 +30,8 @@ class NameServerIT {
                         "--net",
                         "--mount",
                         "env",
-                        "LC_ALL=C",
+                        "LC_ALL=C.UTF-8",
+                        "LANGUAGE=" + language,
                         "sh",
                         "-c",
                         script,
@@ -40,15 +43,17 @@ class NameServerIT {
                         NameServerLookups.class.getName())
                 .check();
 
-        assertThat(printed.lines().filter(line -> line.contains(" -> ")).toList())
+        assertThat(printed.lines()
+                        .filter(line -> line.contains(" -> "))
+                        .map(line -> line.replaceFirst("(peer.example): .*", "$1"))
+                        .toList())
                 .as(printed)
                 .isEqualTo(List.of(
                         "NOERROR -> 10.0.0.1",
                         "SERVFAIL -> 10.0.0.1",
                         "REFUSED -> 10.0.0.1",
                         "closed -> 10.0.0.1",
-                        "NXDOMAIN -> java.net.UnknownHostException: peer.example: Name or service not known",
-                        "second SERVFAIL -> java.net.UnknownHostException: peer.example: Temporary failure in name"
-                                + " resolution"));
+                        "NXDOMAIN -> java.net.UnknownHostException: peer.example",
+                        "second SERVFAIL -> java.net.UnknownHostException: peer.example"));
     }
 }
