@@ -44,6 +44,7 @@ public interface SnapshotReceiver {
     /**
      * Returns the number of bytes that the transport may still write to the directory, at least 0. The default reserves
      * 5% of the disk, up to 1 GiB, for Raft's log. It returns {@link Long#MAX_VALUE} if the disk reports a size of 0.
+     * The transport subtracts the space that running transfers have reserved.
      */
     default long freeBytes() throws IOException {
         return SafeFiles.spareBytes(Files.getFileStore(directory()));

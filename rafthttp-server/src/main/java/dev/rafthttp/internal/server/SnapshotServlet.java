@@ -186,7 +186,7 @@ final class SnapshotServlet extends HttpServlet {
         }
         senderGone.thenRun(staged::abandon);
         try {
-            write(staged, body);
+            write(staged, body, Math.max(0, request.getContentLengthLong() - body.bytes()));
             // Validate the sender again, because it may have been removed or updated while the data was being read.
             admission.checkSnapshot(post, snapshot.message(), request);
             peer.posts().countReceived(snapshot.message());
@@ -199,9 +199,9 @@ final class SnapshotServlet extends HttpServlet {
     }
 
     /** WIRE: etcd has one status for every failure to store the data, including a lack of space. */
-    private void write(StagedSnapshot staged, SnapshotBody body) throws RejectedException {
+    private void write(StagedSnapshot staged, SnapshotBody body, long expectedBytes) throws RejectedException {
         try {
-            staged.write(body, 0, environment.executor());
+            staged.write(body, expectedBytes, environment.executor());
         } catch (IOException e) {
             throw notSaved(e);
         }

@@ -46,7 +46,7 @@ public final class SnapshotSpace {
                 gauge(
                         "rafthttp_snapshot_dir_available_bytes",
                         "Bytes that may still be written to the snapshot directory, within its quota and the disk",
-                        directory::freeBytes));
+                        directory::availableBytes));
     }
 
     /** The gauge has no sample if the measurement fails, so that the other metrics can still be scraped. */

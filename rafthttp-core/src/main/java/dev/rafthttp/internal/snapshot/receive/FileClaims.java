@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * Records who may access each file of a {@link StagingDirectory}, and which files are unused. Whoever writes, closes or
  * deletes a file holds a <em>claim</em> on it, so that work needs no lock and delays only the file's next claim.
  *
+ * <p>A claim also holds the space that is reserved for its file and not written yet.
+ *
  * <p>Thread-safe. Performs no I/O.
  */
 final class FileClaims {
@@ -30,6 +32,12 @@ final class FileClaims {
     @GuardedBy("this") private final Set<Claim> cleaning = new LinkedHashSet<>();
 
     @GuardedBy("this") private final Map<Path, Unused> unused = new TreeMap<>();
+
+    /** The sum of the reservations of all claims that have not been released. */
+    @GuardedBy("this") private long reservedBytes;
+
+    /** The reserved bytes that have ever been written. */
+    @GuardedBy("this") private long writtenBytes;
 
     record Unused(Path file, long bytes, Instant modified) {}
 
@@ -51,6 +59,9 @@ final class FileClaims {
         // Guarded by the FileClaims. Both are updated before the release is announced.
         private @Nullable Claim previous;
         private boolean isReleased;
+
+        /** Guarded by the FileClaims. Keeps its last value after the release. */
+        private long reservedBytes;
 
         private Claim(Path file, @Nullable Claim previous) {
             this.file = file;
@@ -97,12 +108,57 @@ final class FileClaims {
     }
 
     /**
-     * Releases a granted claim. Idempotent.
+     * Raises a claim's reservation to {@code bytes}, if they are available.
+     *
+     * @param spareBytes reserved in addition, as far as that leaves three quarters of the remaining space to others
+     * @param freeBytes the measured free space
+     * @param writtenBefore {@link #writtenBytes} before that measurement, which may have missed the later writes
+     * @return the space that is available to the claim, including its own reservation
+     */
+    synchronized long reserve(Claim claim, long bytes, long spareBytes, long freeBytes, long writtenBefore) {
+        if (bytes <= claim.reservedBytes || claim.isReleased) {
+            return freeBytes;
+        }
+        long ofOthers = reservedBytes - claim.reservedBytes + writtenBytes - writtenBefore;
+        long available = Math.max(0, freeBytes - ofOthers);
+        if (available >= bytes) {
+            long reservation = bytes + Math.min(spareBytes, (available - bytes) / 4);
+            reservedBytes += reservation - claim.reservedBytes;
+            claim.reservedBytes = reservation;
+        }
+        return available;
+    }
+
+    /** Lowers a claim's reservation by bytes that are now in its file, or that will never be written. */
+    synchronized void consume(Claim claim, long bytes) {
+        if (!claim.isReleased) {
+            long consumed = Math.min(bytes, claim.reservedBytes);
+            claim.reservedBytes -= consumed;
+            reservedBytes -= consumed;
+            writtenBytes += consumed;
+        }
+    }
+
+    synchronized long reservedBytes(Claim claim) {
+        return claim.reservedBytes;
+    }
+
+    synchronized long reservedBytes() {
+        return reservedBytes;
+    }
+
+    synchronized long writtenBytes() {
+        return writtenBytes;
+    }
+
+    /**
+     * Releases a granted claim and its reservation. Idempotent.
      *
      * @param remains the file, or null if it does not exist
      */
     void release(Claim claim, @Nullable Unused remains) {
         synchronized (this) {
+            reservedBytes -= claim.isReleased ? 0 : claim.reservedBytes;
             claim.isReleased = true;
             claim.previous = null;
             closing.remove(claim);

@@ -420,7 +420,7 @@ final class InboundUpload {
             file.sync();
             file.close();
         } catch (IOException e) {
-            throw RejectedException.notSaved(e);
+            throw RejectedException.notSaved(StagingDirectory.explain(e, target));
         }
         return message;
     }

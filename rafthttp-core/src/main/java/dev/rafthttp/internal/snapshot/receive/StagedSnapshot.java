@@ -11,6 +11,7 @@ import dev.rafthttp.internal.node.LocalNode.Attachment;
 import dev.rafthttp.internal.node.SnapshotFile;
 import dev.rafthttp.internal.peer.receive.PostReceiver;
 import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.receive.FileClaims.Claim;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.Closeable;
@@ -27,6 +28,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,6 +49,15 @@ public final class StagedSnapshot {
     private final CompletableFuture<Void> abandoned = new CompletableFuture<>();
     private volatile @Nullable FileChannel channel;
 
+    /** Whether an older snapshot may still take this one's space, or has done so. */
+    private final AtomicReference<State> state = new AtomicReference<>(State.WRITING);
+
+    private enum State {
+        WRITING,
+        COMPLETE,
+        EVICTED
+    }
+
     // Accessed only by the writing thread.
     private long expectedBytes;
     private long size;
@@ -64,28 +75,72 @@ public final class StagedSnapshot {
     }
 
     /**
-     * Creates the file.
+     * Creates the file, and reserves its space.
      *
      * @param expectedBytes the final size, unsigned, or 0 if it is unknown
      * @throws RejectedException if that size does not fit
      */
     public void create(long expectedBytes) throws IOException {
         this.expectedBytes = expectedBytes;
-        allowance = directory.reserve(expectedBytes);
-        channel = StagingDirectory.open(file);
+        try {
+            allowance = directory.reserve(claim, expectedBytes);
+            channel = StagingDirectory.open(file);
+        } catch (IOException e) {
+            throw explain(e);
+        }
+        if (expectedBytes == 0) {
+            directory.addUnsized(this);
+        }
     }
 
     /** Appends to the {@linkplain #create created} file, within the directory's limit. */
     public void append(ByteBuffer bytes) throws IOException {
-        if (bytes.remaining() > allowance) {
-            allowance = directory.reserve(Math.max(bytes.remaining(), expectedBytes - size));
-        }
-        allowance -= bytes.remaining();
-        for (ByteBuffer piece : Buffers.split(bytes)) {
-            while (piece.hasRemaining()) {
-                size += channel().write(piece);
+        int count = bytes.remaining();
+        try {
+            if (count > allowance) {
+                // The spare space is proportional to the size, so that small snapshots do not reserve the whole quota.
+                allowance = expectedBytes == 0
+                        ? directory.reserveUnsized(
+                                this, claim, count, Math.min(size / 4, StagingDirectory.STRIDE_BYTES))
+                        : directory.reserve(claim, Math.max(count, expectedBytes - size));
             }
+            allowance -= count;
+            for (ByteBuffer piece : Buffers.split(bytes)) {
+                while (piece.hasRemaining()) {
+                    size += channel().write(piece);
+                }
+            }
+        } catch (IOException e) {
+            throw explain(e);
         }
+        directory.consume(claim, count);
+    }
+
+    /** Deletes the file to make room for an older snapshot, unless it is complete. The writer's next call fails. */
+    void evict() {
+        if (state.compareAndExchange(State.WRITING, State.EVICTED) != State.COMPLETE) {
+            discard();
+        }
+        directory.removeUnsized(this);
+    }
+
+    /** Protects the data from eviction, and returns the unused part of the reservation. */
+    private void complete() throws RejectedException {
+        if (state.compareAndExchange(State.WRITING, State.COMPLETE) == State.EVICTED) {
+            throw evicted();
+        }
+        directory.removeUnsized(this);
+        directory.consume(claim, Long.MAX_VALUE);
+    }
+
+    private static RejectedException evicted() {
+        return RejectedException.explained(
+                RejectionReason.INSUFFICIENT_STORAGE,
+                "not enough disk space or quota: an older snapshot of unknown size needed the space");
+    }
+
+    private IOException explain(IOException failure) {
+        return state.get() == State.EVICTED ? evicted() : StagingDirectory.explain(failure, file);
     }
 
     private FileChannel channel() {
@@ -116,19 +171,23 @@ public final class StagedSnapshot {
                     background.execute(sync);
                 }
             }
+            complete();
             // The operating system reports a failed writeback only once, so the last sync cannot replace this one.
             finish(sync);
-            out.force(true);
+            finish(new FutureTask<>(() -> {
+                out.force(true);
+                return true;
+            }));
         }
     }
 
     /** Waits for a sync, or runs it if it has not started, so that a busy executor cannot stall the writer. */
-    private static void finish(FutureTask<?> sync) throws IOException {
+    private void finish(FutureTask<?> sync) throws IOException {
         sync.run();
         try {
             sync.get();
         } catch (ExecutionException e) {
-            throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
+            throw e.getCause() instanceof IOException failure ? explain(failure) : new IOException(e.getCause());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("interrupted while syncing the snapshot");
@@ -140,6 +199,7 @@ public final class StagedSnapshot {
      * action passed to its {@code cancelWith} runs when the snapshot is {@linkplain #abandon abandoned}.
      */
     public SnapshotSource source() throws IOException {
+        complete();
         return source(() -> {});
     }
 
@@ -201,7 +261,7 @@ public final class StagedSnapshot {
         try {
             return posts.requireNode(attachment, snapshot).processSnapshot(snapshot, complete);
         } catch (IOException e) {
-            return CompletableFuture.failedStage(RejectedException.notSaved(e));
+            return CompletableFuture.failedStage(RejectedException.notSaved(explain(e)));
         } catch (Throwable e) {
             return CompletableFuture.failedStage(e);
         }
@@ -249,5 +309,6 @@ public final class StagedSnapshot {
                 LOG.warn("cannot delete {}: {}", file, Failures.brief(e));
             }
         }
+        directory.removeUnsized(this);
     }
 }

@@ -25,6 +25,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
@@ -34,6 +35,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -48,6 +50,9 @@ import org.jspecify.annotations.Nullable;
  * snapshots in transit, incoming and outgoing. An unused partial file is kept so that its upload can resume. It is
  * deleted when it expires, when its space is needed, or when another upload of its group is complete. The transports of a relay
  * share one instance.
+ *
+ * <p>A transfer reserves space before it writes. It never waits for the space of a running transfer, because two
+ * sidecars that send each other snapshots could then wait forever.
  *
  * <p>The directory may also hold thousands of the node's own snapshots. It is therefore listed only by the periodic
  * cleanup and when space is short, and {@link FileClaims} remembers the unused files in between.
@@ -76,6 +81,9 @@ public final class StagingDirectory {
     private final SnapshotReceiver receiver;
     private final FileClaims claims = new FileClaims();
     private volatile boolean isListed;
+
+    /** The snapshots of unknown size that are being written, oldest first. */
+    private final Deque<StagedSnapshot> unsized = new ConcurrentLinkedDeque<>();
 
     private final AtomicReference<@Nullable Shortage> shortage = new AtomicReference<>();
 
@@ -112,8 +120,13 @@ public final class StagingDirectory {
         shortage.updateAndGet(last -> last == null || last.neededBytes <= bytes ? null : last);
     }
 
-    /** See {@link SnapshotReceiver#freeBytes}. */
-    public long freeBytes() throws IOException {
+    /** Returns the {@linkplain SnapshotReceiver#freeBytes free space} that no transfer has reserved. */
+    public long availableBytes() throws IOException {
+        long reserved = claims.reservedBytes();
+        return Math.max(0, freeBytes() - reserved);
+    }
+
+    private long freeBytes() throws IOException {
         return callReceiver("freeBytes", receiver::freeBytes);
     }
 
@@ -228,15 +241,16 @@ public final class StagingDirectory {
     }
 
     /**
-     * Ensures that there is space for the given number of bytes. If necessary, deletes the oldest unused files.
+     * Reserves space for the next bytes of a file. If necessary, deletes the oldest unused files. If the bytes are
+     * reserved already, only checks that other code has not used their space.
      *
      * @param bytes unsigned
      * @return the number of bytes that may be written before the next call, at most {@link #STRIDE_BYTES}
      * @throws RejectedException if deleting all unused files would not free enough space. No files are deleted
      *     in that case
      */
-    long reserve(long bytes) throws IOException {
-        return grant(bytes, makeRoom(bytes));
+    long reserve(Claim claim, long bytes) throws IOException {
+        return grant(claim, bytes, makeRoom(claim, bytes, 0));
     }
 
     /**
@@ -244,12 +258,56 @@ public final class StagingDirectory {
      *
      * @throws SpacePendingException if the bytes may fit after that
      */
-    long tryReserve(long bytes) throws IOException, SpacePendingException {
-        Room room = makeRoom(bytes);
+    long tryReserve(Claim claim, long bytes) throws IOException, SpacePendingException {
+        Room room = makeRoom(claim, bytes, 0);
         if (mayFree(room.ending, needed(bytes) - room.bytes)) {
             throw new SpacePendingException(CompletableFuture.anyOf(releases(room.ending.stream())));
         }
-        return grant(bytes, room);
+        return grant(claim, bytes, room);
+    }
+
+    /**
+     * Like {@link #reserve}, for a snapshot of unknown size. If space is short, it evicts those that began later, so
+     * that they do not all fail half written.
+     *
+     * @param spareBytes reserved in addition if there is room, to save measurements
+     */
+    long reserveUnsized(StagedSnapshot snapshot, Claim claim, long bytes, long spareBytes) throws IOException {
+        while (true) {
+            // Look first, so that a snapshot that is deleted in between is either evicted or measured as free.
+            List<StagedSnapshot> all = List.copyOf(unsized);
+            Room room = makeRoom(claim, bytes, spareBytes);
+            int age = all.indexOf(snapshot);
+            if (room.bytes >= bytes || age < 0 || age == all.size() - 1) {
+                return grant(claim, bytes, room);
+            }
+            all.get(all.size() - 1).evict();
+        }
+    }
+
+    /** Ranks a snapshot of unknown size behind the current ones. Does not block. */
+    void addUnsized(StagedSnapshot snapshot) {
+        unsized.add(snapshot);
+    }
+
+    /** Does not block. */
+    void removeUnsized(StagedSnapshot snapshot) {
+        unsized.remove(snapshot);
+    }
+
+    /** See {@link FileClaims#consume}. Does not block. */
+    void consume(Claim claim, long bytes) {
+        claims.consume(claim, bytes);
+    }
+
+    /** Returns a rejection for lack of space if a full disk explains a storage failure, and otherwise that failure. */
+    static IOException explain(IOException failure, Path file) {
+        // WIRE: a sender recognizes etcd's text for a full disk, also where the response has no status for it.
+        return SafeFiles.isOutOfSpace(failure, file)
+                ? RejectedException.explained(
+                        RejectionReason.INSUFFICIENT_STORAGE,
+                        "no space left on device (" + Failures.brief(failure) + ")")
+                : failure;
     }
 
     private static long needed(long unsignedBytes) {
@@ -257,15 +315,15 @@ public final class StagingDirectory {
     }
 
     /**
-     * @param bytes the free space. If that is not enough, it includes the unused files
+     * @param bytes the available space. If that is not enough, it includes the unused files
      * @param ending the claims whose release may add to it
      */
     private record Room(long bytes, List<Claim> ending) {}
 
-    private Room makeRoom(long bytes) throws IOException {
+    private Room makeRoom(Claim claim, long bytes, long spareBytes) throws IOException {
         SafeFiles.createDirectories(root());
         long needed = needed(bytes);
-        long free = freeBytes();
+        long free = reserveIfFree(claim, needed, spareBytes);
         if (free >= needed) {
             return new Room(free, List.of());
         }
@@ -273,7 +331,7 @@ public final class StagingDirectory {
         while (true) {
             // Measure last, so that a file that is deleted in between cannot be missing from both figures.
             Reclaimable files = claims.reclaimable();
-            free = freeBytes();
+            free = reserveIfFree(claim, needed, spareBytes);
             if (free >= needed) {
                 return new Room(free, List.of());
             }
@@ -291,10 +349,23 @@ public final class StagingDirectory {
         }
     }
 
-    /** Returns whether the files may be that large. One that has lost its name may still occupy any amount of space. */
-    private static boolean mayFree(List<Claim> ending, long bytes) throws IOException {
+    /** Measures the free space, and then does what {@link FileClaims#reserve} describes. */
+    private long reserveIfFree(Claim claim, long bytes, long spareBytes) throws IOException {
+        while (true) {
+            long written = claims.writtenBytes();
+            long available = claims.reserve(claim, bytes, spareBytes, freeBytes(), written);
+            // What was written during the measurement may have been counted twice.
+            if (available >= bytes || claims.writtenBytes() - written < bytes - available) {
+                return available;
+            }
+        }
+    }
+
+    /** Returns whether the claims may hold that much space. A file that has lost its name may still hold any amount. */
+    private boolean mayFree(List<Claim> ending, long bytes) throws IOException {
         long missing = bytes;
         for (Claim claim : ending) {
+            missing -= claims.reservedBytes(claim);
             missing -= examine(claim.file()).map(Unused::bytes).orElse(missing);
             if (missing <= 0) {
                 return true;
@@ -303,7 +374,7 @@ public final class StagingDirectory {
         return false;
     }
 
-    private long grant(long bytes, Room room) throws RejectedException {
+    private long grant(Claim claim, long bytes, Room room) throws RejectedException {
         if (room.bytes < needed(bytes)) {
             shortage.set(new Shortage(System.nanoTime(), needed(bytes), room.bytes));
             throw RejectedException.explained(
@@ -311,7 +382,7 @@ public final class StagingDirectory {
                     "not enough disk space or quota: " + Long.toUnsignedString(bytes) + " more bytes needed, "
                             + room.bytes + " available");
         }
-        return Math.min(room.bytes, STRIDE_BYTES);
+        return Math.min(claims.reservedBytes(claim), Math.min(room.bytes, STRIDE_BYTES));
     }
 
     private static CompletableFuture<?>[] releases(Stream<Claim> claims) {

@@ -134,11 +134,11 @@ final class UploadWriter {
     private void fail(Throwable cause) {
         if (!isStopped) {
             isStopped = true;
-            onFailure.accept(cause);
+            onFailure.accept(cause instanceof IOException io ? StagingDirectory.explain(io, claim.file()) : cause);
         }
     }
 
-    /** Accepts an offer as soon as the file's previous user has released it, and the rest of the content fits. */
+    /** Accepts an offer as soon as the file's previous user has released it, and reserves the remaining space. */
     void accept(Offer offer, Consumer<Accepted> then) {
         claim.granted()
                 .thenRun(() -> execute(() -> {
@@ -150,7 +150,7 @@ final class UploadWriter {
                     }
                     try {
                         if (!isStopped) {
-                            directory.tryReserve(Math.max(0, offer.length() - file().length()));
+                            directory.tryReserve(claim, Math.max(0, offer.length() - file().length()));
                             then.accept(begin(offer));
                         }
                     } catch (SpacePendingException e) {
@@ -272,9 +272,10 @@ final class UploadWriter {
                     "part at offset " + partOffset + " exceeds the declared upload size of " + announced + " bytes");
         }
         if (bytes > allowance) {
-            allowance = directory.tryReserve(bytes);
+            allowance = directory.tryReserve(claim, bytes);
         }
         file().append(content);
+        directory.consume(claim, bytes);
         allowance -= bytes;
         receivedBytes += bytes;
         meter.add(bytes);
@@ -343,6 +344,8 @@ final class UploadWriter {
         claim.granted()
                 .thenRun(() -> disk.execute(() -> {
                     closePart();
+                    // Nothing more is written, so the next upload need not wait for the sync to get the unused space.
+                    directory.consume(claim, Long.MAX_VALUE);
                     // Closing a file would block until its sync returns, and so occupy a second thread.
                     sync.thenRun(() -> disk.execute(() -> release(deletes)));
                 }));

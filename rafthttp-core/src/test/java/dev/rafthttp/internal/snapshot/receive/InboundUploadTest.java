@@ -344,6 +344,17 @@ class InboundUploadTest {
     }
 
     @Test
+    void shouldRejectOfferWhenAnotherGroupHasReservedItsSpace() {
+        Offer first = new Offer(1, 0, 0, 5, QUOTA / 2 + 1, false);
+        part(((Accepted) request(first)).id(), 0, DATA);
+
+        assertRejected(request(new Offer(2, 0, 0, 5, QUOTA / 2, false)), RejectionReason.INSUFFICIENT_STORAGE);
+
+        assertThat(request(new Offer(3, 0, 0, 5, QUOTA / 2 - 1, false))).isInstanceOf(Accepted.class);
+        assertThat(((Accepted) request(first)).offset()).isEqualTo(DATA.size());
+    }
+
+    @Test
     void shouldReleaseFilesWhenClosed() throws IOException {
         offer(4, 100);
         part(offer(5, 100).id(), 0, DATA);
@@ -353,7 +364,7 @@ class InboundUploadTest {
 
         assertThat(receiver.sender.status().snapshots()).isEmpty();
         assertThat(receiver.files()).containsExactly(pathOf(receiver.sender.id(), 0, 5));
-        receiver.directory.reserve(QUOTA);
+        receiver.reserve(QUOTA);
         assertThat(receiver.files()).as("after reclaiming the space").isEmpty();
     }
 
@@ -439,12 +450,14 @@ class InboundUploadTest {
     }
 
     @Test
-    void shouldAskForNewOfferWhenPartNeedsSpaceOfSupersededUpload() {
-        ByteString large = ByteString.copyFrom(new byte[QUOTA - (1 << 20)]);
+    void shouldAskForNewOfferWhenPartNeedsSpaceOfSupersededUpload() throws IOException {
+        ByteString large = ByteString.copyFrom(new byte[7 << 20]);
         Offer offer = new Offer(1, 0, 0, 5, large.size(), false);
         String id = ((Accepted) request(offer)).id();
-        beginSlowSync(receiver.newPeer(3), 0);
+        beginSlowSync(receiver.newPeer(3), 0, QUOTA - large.size());
         offerInTerm(receiver.sender, 2, 6, 100);
+        // Only other code can take space that is reserved.
+        Files.write(receiver.store.directory().resolve("state"), new byte[2 << 20]);
 
         assertRejected(part(id, 0, large), RejectionReason.SNAPSHOTS_TOO_MANY);
         assertThat(request(offer)).isEqualTo(Status.PENDING);
@@ -552,8 +565,12 @@ class InboundUploadTest {
 
     /** Uploads enough in term 1 to start a background sync, which takes {@link #SLOW_SYNC}. Returns the upload's ID. */
     private String beginSlowSync(Peer sender, long group) {
+        return beginSlowSync(sender, group, QUOTA);
+    }
+
+    private String beginSlowSync(Peer sender, long group, long length) {
         ByteString stride = ByteString.copyFrom(new byte[(int) StagingDirectory.STRIDE_BYTES]);
-        String id = ((Accepted) request(sender, new Offer(group, 1, 0, 5, QUOTA, false))).id();
+        String id = ((Accepted) request(sender, new Offer(group, 1, 0, 5, length, false))).id();
         receiver.uploads.handle(sender, partData(id, 0, stride), response -> {});
         // The write has been submitted, and it submits only the sync.
         receiver.taskDelayNanos = SLOW_SYNC::toNanos;

@@ -11,6 +11,7 @@ import dev.rafthttp.testkit.FileOperation;
 import dev.rafthttp.testkit.FileOperation.Kind;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -30,6 +31,7 @@ class StagedSnapshotTest {
     @TempDir
     private Path root;
 
+    private final List<StagedSnapshot> others = new ArrayList<>();
     private StagingDirectory directory;
     private StagedSnapshot staged;
 
@@ -41,6 +43,7 @@ class StagedSnapshotTest {
 
     @AfterEach
     void discard() {
+        others.forEach(StagedSnapshot::discard);
         staged.discard();
     }
 
@@ -93,8 +96,61 @@ class StagedSnapshotTest {
         staged.create(QUOTA - 100);
         assertThat(partial).exists();
 
-        directory.reserve(QUOTA);
+        created(100).discard();
         assertThat(partial).doesNotExist();
+    }
+
+    @Test
+    void shouldReserveKnownSizeUntilDiscarded() throws IOException {
+        staged.create(QUOTA - 100);
+        staged.append(ByteBuffer.allocate(1000));
+
+        assertThat(directory.availableBytes()).isEqualTo(100);
+        assertThatThrownBy(() -> created(101)).hasMessageEndingWith("101 more bytes needed, 100 available");
+        StagedSnapshot unsized = created(0);
+        assertThatThrownBy(() -> unsized.append(ByteBuffer.allocate(101))).isInstanceOf(RejectedException.class);
+        unsized.discard();
+
+        staged.discard();
+        assertThat(directory.availableBytes()).isEqualTo(QUOTA);
+    }
+
+    @Test
+    void shouldLetOldestSnapshotOfUnknownSizeWin() throws IOException {
+        staged.create(0);
+        StagedSnapshot middle = created(0);
+        StagedSnapshot youngest = created(0);
+        for (StagedSnapshot each : List.of(youngest, middle, staged)) {
+            each.append(ByteBuffer.allocate(QUOTA / 4));
+        }
+
+        staged.append(ByteBuffer.allocate(QUOTA / 2));
+
+        assertThatThrownBy(youngest::source).hasMessageContaining("an older snapshot");
+        assertThatThrownBy(() -> middle.append(ByteBuffer.allocate(1))).hasMessageContaining("0 available");
+        staged.append(ByteBuffer.allocate(QUOTA / 4));
+        assertThat(staged.source().size()).isEqualTo(QUOTA);
+        assertThat(directory.usedBytes()).isEqualTo(QUOTA);
+    }
+
+    @Test
+    void shouldNotEvictCompleteSnapshot() throws IOException {
+        staged.create(0);
+        StagedSnapshot complete = directory.stage();
+        complete.write(new ByteArrayInputStream(new byte[QUOTA / 2]), 0, Runnable::run);
+
+        assertThatThrownBy(() -> staged.append(ByteBuffer.allocate(QUOTA / 2 + 1)))
+                .isInstanceOf(RejectedException.class);
+
+        staged.append(ByteBuffer.allocate(QUOTA / 2));
+        assertThat(complete.file()).hasSize(QUOTA / 2);
+    }
+
+    private StagedSnapshot created(long announced) throws IOException {
+        StagedSnapshot other = directory.stage();
+        others.add(other);
+        other.create(announced);
+        return other;
     }
 
     @Test

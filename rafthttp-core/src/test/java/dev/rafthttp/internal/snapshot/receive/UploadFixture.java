@@ -150,8 +150,14 @@ public final class UploadFixture implements AutoCloseable {
         return new StagingDirectory(store).stage().file();
     }
 
+    /** Makes room for another transfer, which ends at once. */
     public void reserve(long bytes) throws IOException {
-        directory.reserve(bytes);
+        StagedSnapshot other = directory.stage();
+        try {
+            other.create(bytes);
+        } finally {
+            other.discard();
+        }
     }
 
     public List<Path> files() throws IOException {
