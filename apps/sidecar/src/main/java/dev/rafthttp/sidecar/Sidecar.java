@@ -209,7 +209,7 @@ public final class Sidecar implements Service {
                         sessionThreads,
                         environment.clock,
                         instruments),
-                new OutgoingSnapshots(internals, outgoing, snapshots, progress, sessionThreads));
+                new OutgoingSnapshots(internals, outgoing, snapshots, progress, events::countUnsent, sessionThreads));
     }
 
     private void unsent(RoutedMessage message, DropReason reason, String error) {

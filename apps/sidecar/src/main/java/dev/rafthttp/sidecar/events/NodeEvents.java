@@ -87,7 +87,7 @@ public final class NodeEvents {
 
     /** Counts, logs and reports a message that the sidecar dropped before passing it to the transport. */
     public void unsent(RoutedMessage routed, DropReason reason, String error) {
-        unsent.computeIfAbsent(reason, any -> new LongAdder()).increment();
+        countUnsent(reason);
         String type = routed.message().getSerializedSize() == 0 ? "message" : LogText.type(routed.message());
         drops.add(reason, new Drop(type, routed.from(), routed.to(), routed.group(), error), later);
         dropLog.forReason(reason)
@@ -97,6 +97,11 @@ public final class NodeEvents {
                         routed.to() == 0 ? "0" : names.displayName(new MemberId(routed.to())),
                         reason.label(),
                         error);
+    }
+
+    /** Only counts an unsent message. A snapshot has its own log line and event. */
+    public void countUnsent(DropReason reason) {
+        unsent.computeIfAbsent(reason, any -> new LongAdder()).increment();
     }
 
     /** Reports a message that the transport has dropped, counted and logged. */

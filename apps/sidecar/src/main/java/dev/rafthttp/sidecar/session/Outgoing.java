@@ -76,6 +76,10 @@ public final class Outgoing {
             this.message = message;
             this.reason = reason;
         }
+
+        DropReason reason() {
+            return reason;
+        }
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar.session;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotProgress;
@@ -36,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +55,7 @@ public final class OutgoingSnapshots {
     private final Outgoing outgoing;
     private final StagingDirectory directory;
     private final SnapshotEvents events;
+    private final Consumer<DropReason> unsent;
     private final Executor disk;
 
     /** Holds each MsgSnap until its connection closes. The transport charges for it only after the data is stored. */
@@ -64,16 +67,19 @@ public final class OutgoingSnapshots {
     /** The transfers whose connection is open, oldest first. */
     @GuardedBy("this") private final Set<Transfer> transfers = new LinkedHashSet<>();
 
+    /** @param unsent counts a snapshot that fails before it reaches the transport, which counts the others */
     public OutgoingSnapshots(
             TransportInternals transport,
             Outgoing outgoing,
             StagingDirectory directory,
             SnapshotEvents events,
+            Consumer<DropReason> unsent,
             SessionThreads threads) {
         this.transport = transport;
         this.outgoing = outgoing;
         this.directory = directory;
         this.events = events;
+        this.unsent = unsent;
         this.disk = threads.disk();
     }
 
@@ -86,6 +92,8 @@ public final class OutgoingSnapshots {
             routed = outgoing.accept(request.getMessage(), true);
             charge.reserve(request.getMessage().getRaftpb().size());
         } catch (Outgoing.InvalidMessageException | MemoryLimitException e) {
+            unsent.accept(
+                    e instanceof Outgoing.InvalidMessageException invalid ? invalid.reason() : DropReason.MEMORY_LIMIT);
             events.rejected(String.valueOf(e.getMessage()));
             respond(connection, "cannot send the snapshot: " + e.getMessage());
             return;
@@ -97,7 +105,7 @@ public final class OutgoingSnapshots {
         if (isAdmitted) {
             transfer.open();
         } else {
-            transfer.complete("too many snapshots are being sent (limit " + MAX_TRANSFERS + ")");
+            transfer.drop(DropReason.QUEUE_FULL, "too many snapshots are being sent (limit " + MAX_TRANSFERS + ")");
         }
     }
 
@@ -142,6 +150,9 @@ public final class OutgoingSnapshots {
         private final AtomicBoolean isComplete = new AtomicBoolean();
         private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
+        /** Whether the outcome has been counted, or is the transport's to count. */
+        private final AtomicBoolean isCounted = new AtomicBoolean();
+
         /** Set while data is expected. Accessed only by the reading thread. */
         private @Nullable OutgoingData receiving;
 
@@ -163,12 +174,15 @@ public final class OutgoingSnapshots {
                     transport.peers().snapshotRefusal(snapshot.peer(), snapshot.group());
             if (request.getInline()
                     && !snapshot.message().getSnapshot().getData().isEmpty()) {
-                complete("the data is inline, but the message still contains snapshot.data");
+                drop(DropReason.MALFORMED, "the data is inline, but the message still contains snapshot.data");
                 return;
             }
-            Optional<String> error = outgoing.admitSnapshot(routed).or(() -> refusal.map(Failures::brief));
+            Optional<String> error = outgoing.admitSnapshot(routed);
             if (error.isPresent()) {
+                // The interceptor counts its own drops.
                 complete(error.get());
+            } else if (refusal.isPresent()) {
+                drop(DropReason.UNREACHABLE, Failures.brief(refusal.get()));
             } else {
                 try {
                     receiving = isSmall ? new OutgoingData.InMemory(ended) : newFile();
@@ -191,10 +205,12 @@ public final class OutgoingSnapshots {
         }
 
         private void cannotStore(IOException cause) {
-            complete("cannot store the snapshot in --snapshot-dir: "
-                    + (cause instanceof RejectedException
-                            ? cause.getMessage() + "; free disk space or raise --max-snapshot-dir-bytes"
-                            : Failures.brief(cause)));
+            drop(
+                    DropReason.REJECTED,
+                    "cannot store the snapshot in --snapshot-dir: "
+                            + (cause instanceof RejectedException
+                                    ? cause.getMessage() + "; free disk space or raise --max-snapshot-dir-bytes"
+                                    : Failures.brief(cause)));
         }
 
         @Override
@@ -221,7 +237,7 @@ public final class OutgoingSnapshots {
         public void onChunk(ByteBuffer data) {
             receivedBytes += data.remaining();
             if (request.hasSize() && Long.compareUnsigned(receivedBytes, request.getSize()) > 0) {
-                complete("the data exceeds the " + request.getSize() + " bytes that were announced");
+                drop(DropReason.MALFORMED, "the data exceeds the " + request.getSize() + " bytes that were announced");
                 return;
             }
             try {
@@ -261,15 +277,18 @@ public final class OutgoingSnapshots {
 
         @Override
         public void onSkipped(FromNodeDecoder.Skipped frame) {
-            complete(frame.error());
+            drop(frame.reason(), frame.error());
         }
 
         private void send(OutgoingData staged, SnapshotSource data) {
             if (request.hasSize() && data.size() != request.getSize()) {
-                complete("the data has " + data.size() + " bytes, but " + request.getSize() + " were announced");
+                drop(
+                        DropReason.MALFORMED,
+                        "the data has " + data.size() + " bytes, but " + request.getSize() + " were announced");
                 return;
             }
             progress.setTotal(data.size());
+            isCounted.set(true);
             transport
                     .peers()
                     .sendSnapshot(snapshot, data, request.getInline(), now -> onProgress(staged, now))
@@ -288,11 +307,18 @@ public final class OutgoingSnapshots {
         /** Cancels the transfer. Abandoning the data stops the upload. */
         @Override
         public void onEnd(String reason) {
-            complete("the transfer was canceled: " + reason);
+            drop(DropReason.CLOSED, "the transfer was canceled: " + reason);
+        }
+
+        void drop(DropReason reason, String error) {
+            if (!isComplete.get() && isCounted.compareAndSet(false, true)) {
+                unsent.accept(reason);
+            }
+            complete(error);
         }
 
         /** @param error the cause of the failure, or the empty string */
-        void complete(String error) {
+        private void complete(String error) {
             if (isComplete.compareAndSet(false, true)) {
                 ended.complete(null);
                 progress.end(error);

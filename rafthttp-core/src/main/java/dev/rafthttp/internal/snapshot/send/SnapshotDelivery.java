@@ -13,6 +13,7 @@ import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.link.PeerEvents;
 import dev.rafthttp.internal.link.PendingEvents;
 import dev.rafthttp.internal.link.UrlPicker;
+import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.internal.memory.Quota;
@@ -207,12 +208,25 @@ public final class SnapshotDelivery {
 
     /** Records an error response from the peer or a proxy. */
     public void rejected(RaftTransportException cause) {
-        end(false, pending -> pending.postRejected(envelope, dataBytes, cause));
+        end(false, pending -> {
+            urls.unreachable(url);
+            pending.postRejected(envelope, dataBytes, cause);
+        });
     }
 
     /** Records that the transfer failed without a response. If {@link #begun} was not called, nothing was written. */
     public void failed(RaftTransportException cause) {
-        end(false, pending -> pending.postFailed(envelope, dataBytes, begun.get(), cause));
+        end(false, pending -> {
+            urls.unreachable(url);
+            pending.postFailed(envelope, dataBytes, begun.get(), cause);
+        });
+    }
+
+    /** Records that this member has dropped the snapshot, through no fault of the peer. */
+    void dropped(DropReason reason, RaftTransportException cause) {
+        PeerEvent drop =
+                new PeerEvent.Dropped(Direction.OUTBOUND, Lane.PIPELINE, envelope, reason, Failures.brief(cause));
+        end(false, pending -> pending.add(drop));
     }
 
     /**
@@ -230,9 +244,6 @@ public final class SnapshotDelivery {
     /** Records the end of the transfer and emits its outcome, unless it had already ended. */
     private void end(boolean succeeded, Consumer<PendingEvents> outcome) {
         if (markEnded()) {
-            if (!succeeded) {
-                urls.unreachable(url);
-            }
             PendingEvents pending = new PendingEvents(events);
             pending.add(meter.finish(succeeded, bytes.get()));
             outcome.accept(pending);

@@ -270,10 +270,8 @@ public final class SnapshotSender {
         }
 
         private void sendWhole() {
-            if (delivery.withdraw()) {
-                Envelope snapshot = new Envelope(peer.id(), group(), message);
-                run(() -> new WholeSnapshot(environment, peer, snapshot, data, onProgress));
-            }
+            Envelope snapshot = new Envelope(peer.id(), group(), message);
+            run(() -> new WholeSnapshot(environment, peer, snapshot, data, delivery, onProgress));
         }
 
         private void post() {

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.snapshot.send;
 
 import com.google.protobuf.UnsafeByteOperations;
+import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.SnapshotProgress;
@@ -19,14 +20,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * Puts inline data back into its MsgSnap and queues that, for a peer that accepts no upload of inline data. The lane
- * counts and reports the message. Thread-safe.
+ * Puts inline data back into its MsgSnap and queues that, for a peer that accepts no upload of inline data. The delivery
+ * counts and reports the message until it is queued, and the lane from then on. Thread-safe.
  */
 final class WholeSnapshot implements SnapshotTransfer {
     private final PeerEnvironment environment;
     private final Peer peer;
     private final Envelope snapshot;
     private final SourceReader data;
+    private final SnapshotDelivery delivery;
     private final SnapshotResult result;
 
     /** @param snapshot the message without its data */
@@ -35,11 +37,13 @@ final class WholeSnapshot implements SnapshotTransfer {
             Peer peer,
             Envelope snapshot,
             SourceReader data,
+            SnapshotDelivery delivery,
             Consumer<SnapshotProgress> onProgress) {
         this.environment = environment;
         this.peer = peer;
         this.snapshot = snapshot;
         this.data = data;
+        this.delivery = delivery;
         result = new SnapshotResult(onProgress, new CompletableFuture<>());
     }
 
@@ -48,8 +52,10 @@ final class WholeSnapshot implements SnapshotTransfer {
         long bytes = data.size() + snapshot.message().getSerializedSize();
         int limit = environment.config().maxMessageBytes();
         if (bytes > limit) {
-            end(new FrameTooLargeException("MsgSnap of " + bytes + " bytes exceeds the limit of " + limit
-                    + " bytes for a peer that is not a sidecar; send the data separately"));
+            drop(
+                    DropReason.TOO_LARGE,
+                    new FrameTooLargeException("MsgSnap of " + bytes + " bytes exceeds the limit of " + limit
+                            + " bytes for a peer that is not a sidecar; send the data separately"));
         } else {
             data.execute(this::enqueue);
         }
@@ -71,17 +77,23 @@ final class WholeSnapshot implements SnapshotTransfer {
                 message.getSnapshotBuilder().setData(UnsafeByteOperations.unsafeWrap(all.array()));
             }
         } catch (MemoryLimitException e) {
-            end(e);
+            drop(DropReason.MEMORY_LIMIT, e);
         }
-        if (!result.outcome().isDone()) {
+        if (delivery.withdraw()) {
             Envelope whole = new Envelope(snapshot.peer(), snapshot.group(), message.build());
             peer.events().track(whole, result);
             peer.send(whole);
         }
     }
 
+    private void drop(DropReason reason, RaftTransportException cause) {
+        delivery.dropped(reason, cause);
+        result.outcome().completeExceptionally(cause);
+    }
+
     @Override
     public void end(RaftTransportException cause) {
+        delivery.failed(cause);
         result.outcome().completeExceptionally(cause);
     }
 }

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotSource;
@@ -15,6 +17,7 @@ import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.link.PeerEnvironment;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.raftpb.Message;
@@ -23,6 +26,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -140,6 +144,23 @@ class WholeSnapshotTest {
     void shouldFailWithoutPostWhenMessageExceedsLimit() {
         assertFailed(send(SnapshotSource.of(data(LIMIT))), "exceeds the limit of " + LIMIT + " bytes");
         assertThat(poster.posts()).isEmpty();
+        assertThat(dropped()).isEqualTo(Map.of(DropReason.TOO_LARGE, 1L));
+    }
+
+    @Test
+    void shouldCountDropWhenDataFindsNoMemory() {
+        Quota quota = environment.memory().snapshots();
+        try (Quota.Charge others = quota.open()) {
+            others.reserve(quota.maxBytes() - LIMIT / 2);
+
+            assertFailed(send(SnapshotSource.of(data(LIMIT - 1000))), "memory limit exceeded");
+        }
+        assertThat(poster.posts()).isEmpty();
+        assertThat(dropped()).isEqualTo(Map.of(DropReason.MEMORY_LIMIT, 1L));
+    }
+
+    private Map<DropReason, Long> dropped() {
+        return peer.status().lanes().get(Lane.PIPELINE).dropped();
     }
 
     private static ByteString data(int bytes) {
