@@ -38,6 +38,8 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryMXBean;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -256,6 +258,67 @@ class SnapshotsIT extends SidecarPair {
         assertThat(sender().nextEnvelope().group()).isEqualTo(7);
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {0, 7})
+    void shouldFreeInlineSnapshotOnceNodeHasFetchedIt(long group) throws Exception {
+        JettyRaftTransport library = startWithLibrary(Dialect.PUSH);
+        await().atMost(AWAIT_TIMEOUT)
+                .until(() ->
+                        library.status().peers().get(0).lanes().get(Lane.MSGAPP).attached());
+        Message snapshot = toA(Envelope.of(Sidecars.snapshot(LIMIT_BYTES * 3 / 4)));
+        long budgetBefore = MemoryBudget.ofProcess().usedBytes();
+        long heapBefore = liveHeapBytes();
+        int count = group == 0 ? 3 : 16;
+
+        for (int i = 0; i < count; i++) {
+            library.send(new Envelope(Sidecars.A, group * (i + 1), snapshot));
+            NodeSocket fetch = sender().beginFetch(sender().nextOffer());
+            running.add(fetch);
+            while (!fetch.read().hasEnd()) {
+                // The node loads the snapshot, and does not respond.
+            }
+        }
+
+        // The library is in this process too, and holds the copy for each post until the response.
+        long ofSender = group == 0 ? count * (long) snapshot.getSerializedSize() : 0;
+        long allowed = count * (long) snapshot.getSerializedSize() * 3 / 4;
+        await().untilAsserted(() -> {
+            assertThat(MemoryBudget.ofProcess().usedBytes() - budgetBefore).isLessThan(2 * ofSender + allowed);
+            assertThat(liveHeapBytes() - heapBefore).isLessThan(ofSender + allowed);
+        });
+    }
+
+    private static long liveHeapBytes() {
+        MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
+        memory.gc();
+        return memory.getHeapMemoryUsage().getUsed();
+    }
+
+    @Test
+    void shouldDropInlineSnapshotWhenThoseOnOfferHoldHalfOfBudget() throws Exception {
+        JettyRaftTransport library = startWithLibrary(Dialect.PUSH);
+        await().atMost(AWAIT_TIMEOUT)
+                .until(() ->
+                        library.status().peers().get(0).lanes().get(Lane.MSGAPP).attached());
+        Message snapshot = toA(Envelope.of(Sidecars.snapshot(LIMIT_BYTES - 1000)));
+        long fitting = MemoryBudget.ofProcess().maxBytes() / 2 / LIMIT_BYTES;
+
+        for (long group = 1; group <= fitting + 1; group++) {
+            library.send(new Envelope(Sidecars.A, group, snapshot));
+            libraryReports.take();
+        }
+
+        await().untilAsserted(() -> assertThat(get(nodeA.resolve("/metrics")).body())
+                .containsPattern("reason=\"backlog_full\",type=\"MsgSnap\"} [1-9]"));
+        library.send(new Envelope(
+                Sidecars.A,
+                1000,
+                reply(10).toBuilder().setType(MessageType.MsgApp).build()));
+        assertThat(sender().nextEnvelope().group()).isEqualTo(1000);
+        sync(sender());
+        assertThat(sender().unread(ToNode.FrameCase.SNAPSHOT_OFFER)).hasSizeBetween(1, (int) fitting);
+    }
+
     @Test
     void shouldDeliverHeartbeatWhileFetchIsStalled() throws Exception {
         connect();
@@ -467,6 +530,9 @@ class SnapshotsIT extends SidecarPair {
                 .contains(cause);
 
         assertThat(problems()).contains("snapshot_failing", "to bert failed 2 times", cause);
+        assertThat(get(nodeA.resolve("/metrics")).body())
+                .contains("rafthttp_node_dropped_messages_total{reason=\""
+                        + (atSender ? "rejected\"} 2" : "unreachable\"} 1"));
         awaitNoFiles("a", "b");
         await().until(() -> isStored(SMALL));
         NodeSocket transfer = sender().sendSnapshot(SMALL);

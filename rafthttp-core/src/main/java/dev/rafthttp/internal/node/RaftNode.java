@@ -56,7 +56,10 @@ public interface RaftNode {
      */
     CompletionStage<Void> processSnapshot(Envelope snapshot, SnapshotFile file) throws IOException;
 
-    /** Returns whether the node accepts a message's {@code snapshot.data} field as a file. */
+    /**
+     * Returns whether the node accepts a message's {@code snapshot.data} field as a file. Such a node also takes the
+     * data out of a posted MsgSnap, and charges it to the memory budget itself.
+     */
     default boolean acceptsInline() {
         return false;
     }

@@ -13,6 +13,7 @@ import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.CustomResponse;
 import dev.rafthttp.internal.protocol.Messages;
@@ -21,6 +22,7 @@ import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.runtime.ContentReader;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -113,6 +115,8 @@ final class MessagePost implements ContentReader.Sink {
     private void process() {
         try {
             Message message = parse();
+            // Keep no reference to the message, which the node may free before it responds.
+            String type = LogText.type(message);
             CompletionStage<Void> delivery = deliver(message);
             // Respond asynchronously, so that no thread waits for Raft.
             delivery.whenComplete((done, failure) -> {
@@ -122,7 +126,7 @@ final class MessagePost implements ContentReader.Sink {
                     charge.close();
                     Exchanges.respond(exchange, response);
                 } else {
-                    reject(rejection(message, Failures.cause(failure)));
+                    reject(rejection(type, Failures.cause(failure)));
                 }
             });
         } catch (RejectedException e) {
@@ -199,21 +203,28 @@ final class MessagePost implements ContentReader.Sink {
     }
 
     private CompletionStage<Void> deliver(Peer peer, Message message) throws RejectedException {
+        RaftNode node = post.attachment().node();
+        if (message.getType() == MessageType.MsgSnap && node != null && node.acceptsInline()) {
+            charge.close();
+        }
         try {
             return peer.posts().deliver(post.attachment(), message);
         } catch (NodeDetachedException e) {
             throw new RejectedException(RejectionReason.NODE_DETACHED, String.valueOf(e.getMessage()), e);
         } catch (Exception e) {
-            throw rejection(message, e);
+            throw rejection(LogText.type(message), e);
         }
     }
 
-    private static RejectedException rejection(Message message, Throwable cause) {
+    private static RejectedException rejection(String type, Throwable cause) {
+        if (cause instanceof MemoryLimitException exceeded) {
+            return outOfMemory(exceeded);
+        }
         return cause instanceof RejectedExecutionException
                 ? new RejectedException(RejectionReason.POST_CLOSING, "Raft is closing: " + cause.getMessage(), cause)
                 : new RejectedException(
                         RejectionReason.POST_NOT_PROCESSED,
-                        "Raft failed to process " + LogText.type(message) + ": " + Failures.brief(cause),
+                        "Raft failed to process " + type + ": " + Failures.brief(cause),
                         cause);
     }
 }

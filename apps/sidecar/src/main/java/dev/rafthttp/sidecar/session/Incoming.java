@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar.session;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
@@ -9,7 +10,9 @@ import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.extension.Interceptor;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.protocol.Messages;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -32,7 +35,12 @@ public final class Incoming {
     private final @Nullable Interceptor interceptor;
     private final TransportInternals transport;
     private final Peers peers;
-    private final Quota snapshots = new Quota(MemoryBudget.ofProcess(), "snapshots for the node", Long.MAX_VALUE);
+
+    /** This memory cannot be reclaimed, so it leaves half of the budget to the messages of other groups. */
+    private final Quota snapshots = new Quota(
+            MemoryBudget.ofProcess(),
+            "snapshots for the node",
+            MemoryBudget.ofProcess().maxBytes() / 2);
 
     public Incoming(MemberId member, Instruments instruments, TransportInternals transport, Peers peers) {
         this.member = member;
@@ -72,29 +80,44 @@ public final class Incoming {
 
     /** Offers a MsgSnap that arrived as one message, so that the node receives all snapshots in the same way. */
     private CompletionStage<Void> offerFromMemory(Session session, Envelope envelope) {
-        Message message = envelope.message();
-        ByteString bytes = message.getSnapshot().getData();
-        Message rest = bytes.isEmpty()
-                ? message
-                : message.toBuilder()
-                        .setSnapshot(message.getSnapshot().toBuilder().clearData())
-                        .build();
-        Supplier<CompletionStage<Void>> offer = () ->
-                offer(session, new Envelope(envelope.peer(), envelope.group(), rest), SnapshotSource.of(bytes), true);
-        if (envelope.group() == Envelope.NO_GROUP) {
-            return offer.get();
+        Envelope rest = new Envelope(envelope.peer(), envelope.group(), withoutData(envelope.message()));
+        Quota.Charge messageCharge = snapshots.open();
+        Quota.Charge dataCharge = snapshots.open();
+        CompletionStage<Void> accepted;
+        try {
+            messageCharge.reserve(MessageSize.heapBytes(rest.message()));
+            ByteString data = envelope.message().getSnapshot().getData();
+            // Hundreds of snapshots can wait, so the free allowance does not apply. The data pins the whole message.
+            dataCharge.reserve(
+                    data.isEmpty()
+                            ? 0
+                            : Quota.FREE_BYTES + (long) envelope.message().getSerializedSize());
+            accepted = offer(session, rest, new ChargedData(data, dataCharge), true);
+        } catch (RuntimeException e) {
+            accepted = CompletableFuture.failedStage(e);
         }
-        // A group's message has already been acknowledged, and the transport no longer charges for it.
-        Quota.Charge charge = snapshots.open();
-        return CompletableFuture.completedStage(message.getSerializedSize())
-                .thenAccept(charge::reserve)
-                .thenCompose(reserved -> offer.get())
-                .whenComplete((accepted, failure) -> {
-                    charge.close();
-                    if (failure != null) {
-                        transport.peers().reportBacklogFull(envelope);
-                    }
-                });
+        return accepted.whenComplete((done, failure) -> {
+            messageCharge.close();
+            dataCharge.close();
+            // A group's message has already been acknowledged, so its sender learns of the failure in this way.
+            if (failure != null && rest.group() != Envelope.NO_GROUP) {
+                transport.peers().reportBacklogFull(rest);
+            }
+        });
+    }
+
+    /** Returns a copy, because any field of the original may be a slice of the array that contains the data. */
+    private static Message withoutData(Message snapshot) {
+        if (snapshot.getSnapshot().getData().isEmpty()) {
+            return snapshot;
+        }
+        Message.Builder rest = snapshot.toBuilder();
+        rest.getSnapshotBuilder().clearData();
+        try {
+            return Messages.parse(rest.build().toByteString());
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("cannot reparse a serialized message", e);
+        }
     }
 
     private RoutedMessage observe(Envelope envelope) {

@@ -250,7 +250,7 @@ final class Offers {
                 loan = null;
             }
             if (written && isWritten) {
-                // Free the disk space now, because the node may take hours to respond.
+                // Free the disk space or the memory now, because the node may take hours to respond.
                 disk.execute(() -> IO.close(offer.data));
             }
         }

@@ -18,6 +18,7 @@ import dev.rafthttp.internal.node.LocalNode.Attachment;
 import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.protocol.CustomResponse;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -94,6 +95,8 @@ public final class PostReceiver {
         Envelope envelope = new Envelope(peer, Envelope.NO_GROUP, m);
         RaftNode node = requireNode(attachment, envelope);
         countReceived(m);
+        // Keep no reference to the message, which the node may free before its stage completes.
+        MessageType type = m.getType();
         try {
             CompletionStage<Void> accepted = Inbox.requireStage(node.processPost(envelope));
             environment.memory().ledger().awaits(accepted);
@@ -101,22 +104,22 @@ public final class PostReceiver {
                     ? RaftCallback.ACCEPTED
                     : accepted.whenComplete((done, failure) -> {
                         if (failure != null) {
-                            postFailed(m, Failures.cause(failure));
+                            postFailed(type, Failures.cause(failure));
                         }
                     });
         } catch (Throwable e) {
-            postFailed(m, e);
+            postFailed(type, e);
             throw e;
         } finally {
             Interrupts.clear();
         }
     }
 
-    private void postFailed(Message m, Throwable failure) {
+    private void postFailed(MessageType type, Throwable failure) {
         if (failure instanceof Error error) {
             FatalErrors.report(error);
         } else if (!(failure instanceof CustomResponse)) {
-            events.emit(new PeerEvent.ProcessFailed(Lane.PIPELINE, m.getType(), failure));
+            events.emit(new PeerEvent.ProcessFailed(Lane.PIPELINE, type, failure));
         }
     }
 
