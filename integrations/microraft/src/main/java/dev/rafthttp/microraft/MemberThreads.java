@@ -4,11 +4,12 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.concurrent.ContextLoader;
 import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.concurrent.LimitedExecutor;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -29,6 +30,7 @@ final class MemberThreads {
 
     private final ContextLoader loader = ContextLoader.current();
     private final MemberId member;
+    private final BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
     private final ExecutorService pool;
     private final ScheduledExecutorService timer;
     private final Executor listeners;
@@ -36,7 +38,13 @@ final class MemberThreads {
     MemberThreads(MemberId member, int poolSize) {
         this.member = member;
         AtomicInteger count = new AtomicInteger();
-        pool = Executors.newFixedThreadPool(poolSize, task -> newThread("node-" + count.getAndIncrement(), task));
+        pool = new ThreadPoolExecutor(
+                poolSize,
+                poolSize,
+                0,
+                TimeUnit.SECONDS,
+                waiting,
+                task -> newThread("node-" + count.getAndIncrement(), task));
         timer = new ScheduledThreadPoolExecutor(
                 1, task -> newThread("timer", task), new ThreadPoolExecutor.DiscardPolicy());
         listeners = new LimitedExecutor(calls -> newThread("failures", calls).start(), 1);
@@ -51,6 +59,11 @@ final class MemberThreads {
 
     NodeExecutor newNodeExecutor() {
         return new NodeExecutor(pool, timer);
+    }
+
+    /** Returns whether a node is waiting for a thread. */
+    boolean hasBacklog() {
+        return !waiting.isEmpty();
     }
 
     /**

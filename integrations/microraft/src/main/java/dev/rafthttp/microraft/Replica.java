@@ -237,6 +237,11 @@ final class Replica {
         }
 
         @Override
+        public boolean isThreadWanted() {
+            return host.threads().hasBacklog();
+        }
+
+        @Override
         public void execute(Runnable task) {
             Nodes.execute(raft, task);
         }

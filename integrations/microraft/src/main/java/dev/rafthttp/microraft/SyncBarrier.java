@@ -57,6 +57,9 @@ final class SyncBarrier implements RaftStore {
         /** Returns whether one copy of an entry is enough to commit it. */
         boolean hasQuorumOfOne();
 
+        /** Returns whether another replica is waiting for a thread. With only one, the store sees no contention. */
+        boolean isThreadWanted();
+
         /** Runs a task on the node's executor, unless the node terminates first. Thread-safe. */
         void execute(Runnable task);
 
@@ -128,7 +131,7 @@ final class SyncBarrier implements RaftStore {
 
     /** Without contention, blocking is faster, because a leader then syncs at the same time as its followers. */
     private boolean shouldBlock() {
-        return hasSentAhead || node.hasQuorumOfOne() || !log.isContended();
+        return hasSentAhead || node.hasQuorumOfOne() || !(log.isContended() || node.isThreadWanted());
     }
 
     @Override

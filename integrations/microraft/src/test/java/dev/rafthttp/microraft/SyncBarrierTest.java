@@ -30,6 +30,7 @@ class SyncBarrierTest implements SyncBarrier.Node {
     private CompletableFuture<Void> sync = CompletableFuture.completedFuture(null);
     private boolean isContended = true;
     private boolean hasQuorumOfOne;
+    private boolean isThreadWanted;
     private @Nullable Object contact = new Object();
     private final SyncBarrier barrier = new SyncBarrier(Stubs.of(SharedStore.Log.class, this::onLogCall), this);
 
@@ -66,6 +67,17 @@ class SyncBarrierTest implements SyncBarrier.Node {
         isContended = false;
 
         barrier.send(PEER, append);
+
+        assertThat(events).isEmpty();
+    }
+
+    @Test
+    void shouldNotBlockWhenAnotherReplicaWaitsForThread() throws IOException {
+        isContended = false;
+        isThreadWanted = true;
+        write();
+
+        barrier.flush();
 
         assertThat(events).isEmpty();
     }
@@ -185,6 +197,11 @@ class SyncBarrierTest implements SyncBarrier.Node {
     @Override
     public boolean hasQuorumOfOne() {
         return hasQuorumOfOne;
+    }
+
+    @Override
+    public boolean isThreadWanted() {
+        return isThreadWanted;
     }
 
     @Override
