@@ -12,6 +12,8 @@ import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.http.FieldLimit;
 import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.admin.member.NodeEvents;
+import dev.rafthttp.admin.member.SendFailures;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.admin.state.SnapshotSpace;
 import dev.rafthttp.internal.access.Internals;
@@ -22,8 +24,6 @@ import dev.rafthttp.internal.runtime.FallbackPool;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import dev.rafthttp.session.Goodbye;
-import dev.rafthttp.sidecar.events.NodeEvents;
-import dev.rafthttp.sidecar.events.SendFailures;
 import dev.rafthttp.sidecar.events.SnapshotEvents;
 import dev.rafthttp.sidecar.peers.MemberNames;
 import dev.rafthttp.sidecar.peers.NodePeer;
@@ -131,7 +131,7 @@ public final class Sidecar implements Service {
         events = new NodeEvents(
                 instruments.events(),
                 options.member(),
-                names,
+                names::displayName,
                 (task, millis) -> scheduler.schedule(task, millis, TimeUnit.MILLISECONDS));
         progress = new SnapshotEvents(instruments.events(), names, failures);
         SessionNode sessionNode = new SessionNode(events, threads, this::node);
@@ -163,6 +163,7 @@ public final class Sidecar implements Service {
                 .executor(threads)
                 .closeTimeout(options.grace())
                 .listener(instruments.metrics().of(options.member()))
+                .listener(events)
                 .listener(sessionNode)
                 .listener(failures)
                 .listener(instruments.raft().linksOf(options.member()))

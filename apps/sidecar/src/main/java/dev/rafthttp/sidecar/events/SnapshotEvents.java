@@ -8,6 +8,7 @@ import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.MessageText;
+import dev.rafthttp.admin.member.SendFailures;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.log.Log;

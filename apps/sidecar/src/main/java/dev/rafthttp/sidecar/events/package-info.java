@@ -1,4 +1,4 @@
-/** Events, log lines and recurring failures, for the sidecar's operator. */
+/** Snapshot events and log lines, for the sidecar's operator. */
 @NullMarked
 package dev.rafthttp.sidecar.events;
 

@@ -5,10 +5,10 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.admin.member.NodeEvents;
 import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.node.SnapshotFile;
 import dev.rafthttp.session.Goodbye;
-import dev.rafthttp.sidecar.events.NodeEvents;
 import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
@@ -77,7 +77,7 @@ public final class SessionNode implements RaftNode, TransportListener {
 
     @Override
     public void reportUnreachable(MemberId peer, DropReason cause) {
-        events.unreachable(peer);
+
         reportDropped(peer, Envelope.NO_GROUP, cause);
     }
 
@@ -90,7 +90,7 @@ public final class SessionNode implements RaftNode, TransportListener {
         return switch (reason) {
             case QUEUE_FULL -> "the send queue is full; lower Raft's limit on entries in flight";
             case MEMORY_LIMIT -> "the sidecar's memory budget is exhausted; lower Raft's limit on entries in flight";
-            case GROUPS_UNSUPPORTED -> "the peer does not support groups";
+            case GROUPS_UNSUPPORTED -> NodeEvents.GROUPS_UNSUPPORTED;
             default -> "";
         };
     }
@@ -102,25 +102,15 @@ public final class SessionNode implements RaftNode, TransportListener {
         executor.execute(() -> parts.get().attachment.reject(Goodbye.Reason.REASON_REMOVED, description));
     }
 
+    /** Reports an oversized message at once, with its size. */
     @Override
     public PeerListener forPeer(MemberId peer) {
         return event -> {
-            if (event instanceof PeerEvent.ActiveChanged change) {
-                events.active(peer, change.active());
-            } else if (event instanceof PeerEvent.Dropped drop && drop.direction() == Direction.OUTBOUND) {
-                onDropped(peer, drop);
+            if (event instanceof PeerEvent.Dropped drop
+                    && drop.direction() == Direction.OUTBOUND
+                    && drop.reason() == DropReason.TOO_LARGE) {
+                parts.get().attachment.reportLoss(peer.value(), drop.group(), drop.reason(), drop.error());
             }
         };
-    }
-
-    /** Publishes each drop that the node has caused. An oversized message is reported at once, with its size. */
-    private void onDropped(MemberId peer, PeerEvent.Dropped drop) {
-        DropReason reason = drop.reason();
-        if (reason == DropReason.TOO_LARGE) {
-            events.dropped(peer, drop.group(), drop.envelope().message(), reason, drop.error());
-            parts.get().attachment.reportLoss(peer.value(), drop.group(), reason, drop.error());
-        } else if (reason == DropReason.GROUPS_UNSUPPORTED) {
-            events.dropped(peer, drop.group(), drop.envelope().message(), reason, detail(reason));
-        }
     }
 }

@@ -7,6 +7,8 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.events.EventPages;
+import dev.rafthttp.admin.member.NodeEvents;
+import dev.rafthttp.admin.member.SendFailures;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.peers.MemberNames;
 import java.nio.charset.StandardCharsets;
@@ -21,7 +23,7 @@ class NodeEventRetentionTest {
 
     private final EventLog log = new EventLog();
     private final NodeEvents events =
-            new NodeEvents(log, MemberId.parse("a"), new MemberNames(Map.of()), (task, millis) -> {});
+            new NodeEvents(log, MemberId.parse("a"), MemberId::toString, (task, millis) -> {});
     private final SnapshotEvents snapshots =
             new SnapshotEvents(log, new MemberNames(Map.of()), new SendFailures(() -> 0));
     private final String begin = log.id(EventLog.Position.START);

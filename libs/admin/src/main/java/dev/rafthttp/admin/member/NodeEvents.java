@@ -1,5 +1,6 @@
-package dev.rafthttp.sidecar.events;
+package dev.rafthttp.admin.member;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovedMemberException;
@@ -10,28 +11,33 @@ import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
-import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.sidecar.peers.MemberNames;
+import dev.rafthttp.spi.PeerEvent;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.TransportListener;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Publishes the sidecar's events for the dashboard and operators. Frequent kinds have buffers of their own, so that an
+ * Publishes a member's events for the dashboard and operators. Frequent kinds have buffers of their own, so that an
  * outage does not evict the other events. Thread-safe; no method blocks.
  */
-public final class NodeEvents {
+public final class NodeEvents implements TransportListener {
+    /** Explains {@link DropReason#GROUPS_UNSUPPORTED}. */
+    public static final String GROUPS_UNSUPPORTED = "the peer does not support groups";
+
     private static final Logger LOG = LoggerFactory.getLogger(NodeEvents.class);
 
     private static final String MESSAGE_DROPPED = "message-dropped";
     private static final long DROP_INTERVAL_MILLIS = 1_000;
 
     private final MemberId member;
-    private final MemberNames names;
+    private final Function<MemberId, String> names;
     private final EventLog.Buffer changes;
     private final EventLog.Buffer outages;
     private final Coalescer.Later later;
@@ -58,12 +64,26 @@ public final class NodeEvents {
             Optional<String> group,
             String error) {}
 
-    public NodeEvents(EventLog log, MemberId member, MemberNames names, Coalescer.Later later) {
+    /** @param names formats a member for the log */
+    public NodeEvents(EventLog log, MemberId member, Function<MemberId, String> names, Coalescer.Later later) {
         this.member = member;
         this.names = names;
         this.later = later;
         changes = log.newBuffer();
         outages = log.newLatestOnlyBuffer();
+    }
+
+    @Override
+    public PeerListener forPeer(MemberId peer) {
+        return event -> {
+            if (event instanceof PeerEvent.ActiveChanged change) {
+                active(peer, change.active());
+            } else if (event instanceof PeerEvent.Unreachable) {
+                unreachable(peer);
+            } else if (event instanceof PeerEvent.Dropped drop && drop.direction() == Direction.OUTBOUND) {
+                dropped(peer, drop);
+            }
+        };
     }
 
     /** Reports an unreachable peer. The transport logs the cause. */
@@ -78,8 +98,8 @@ public final class NodeEvents {
 
     /** Reports that a peer considers the local member removed from the cluster, and returns a description. */
     public String removed(RemovedMemberException cause) {
-        String description = "member " + names.displayName(member) + " was removed from the cluster (reported by peer "
-                + names.displayName(cause.reportedBy()) + ": " + cause.getMessage() + ")";
+        String description = "member " + names.apply(member) + " was removed from the cluster (reported by peer "
+                + names.apply(cause.reportedBy()) + ": " + cause.getMessage() + ")";
         LOG.error("{}; stop the Raft node", description);
         changes.announce("member-removed", new Removal(member, cause.reportedBy(), String.valueOf(cause.getMessage())));
         return description;
@@ -94,7 +114,7 @@ public final class NodeEvents {
                 .warn(
                         "dropped outgoing {} for member {} ({}): {}",
                         type + MessageText.ofGroup(routed.group()),
-                        routed.to() == 0 ? "0" : names.displayName(new MemberId(routed.to())),
+                        routed.to() == 0 ? "0" : names.apply(new MemberId(routed.to())),
                         reason.label(),
                         error);
     }
@@ -104,9 +124,14 @@ public final class NodeEvents {
         unsent.computeIfAbsent(reason, any -> new LongAdder()).increment();
     }
 
-    /** Reports a message that the transport has dropped, counted and logged. */
-    public void dropped(MemberId peer, long group, Message message, DropReason reason, String error) {
-        drops.add(reason, new Drop(LogText.type(message), member.value(), peer.value(), group, error), later);
+    /** Reports a drop that the node has caused. The transport has counted and logged it. */
+    private void dropped(MemberId peer, PeerEvent.Dropped drop) {
+        DropReason reason = drop.reason();
+        if (reason == DropReason.TOO_LARGE || reason == DropReason.GROUPS_UNSUPPORTED) {
+            String error = reason == DropReason.TOO_LARGE ? drop.error() : GROUPS_UNSUPPORTED;
+            String type = LogText.type(drop.envelope().message());
+            drops.add(reason, new Drop(type, member.value(), peer.value(), drop.group(), error), later);
+        }
     }
 
     private void publish(DropReason reason, long count, long total, Drop last) {

@@ -1,4 +1,4 @@
-package dev.rafthttp.sidecar.events;
+package dev.rafthttp.admin.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

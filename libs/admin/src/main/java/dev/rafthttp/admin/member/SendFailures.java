@@ -1,4 +1,4 @@
-package dev.rafthttp.sidecar.events;
+package dev.rafthttp.admin.member;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Direction;
@@ -55,7 +55,7 @@ public final class SendFailures implements TransportListener {
     }
 
     /** @param error the cause of the failure, or the empty string */
-    void snapshotEnded(MemberId peer, long group, String error) {
+    public void snapshotEnded(MemberId peer, long group, String error) {
         History history = peers.get(peer);
         if (history != null) {
             history.record(group, error);
