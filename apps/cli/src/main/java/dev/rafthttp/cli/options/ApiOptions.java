@@ -1,7 +1,8 @@
 package dev.rafthttp.cli.options;
 
+import dev.rafthttp.admin.config.ApiHost;
+import dev.rafthttp.admin.config.ApiRules;
 import dev.rafthttp.admin.config.ApiSettings;
-import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.config.SidecarAddress;
 import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.admin.http.ApiServer;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -87,61 +89,49 @@ public class ApiOptions {
      */
     public final ApiSettings settings(ListenAddresses listeners) {
         URI url = Objects.requireNonNull(listen);
-        OptionException.requires(
-                ALLOW_UNAUTHENTICATED, allowUnauthenticated, "a loopback " + LISTEN_NODE, isLoopback(url));
-        OptionException.excludes(ALLOW_UNAUTHENTICATED, allowUnauthenticated, TOKEN_FILE, token != null);
-        if (isUnix(url)) {
-            if (!ApiServer.canHoldSocket(Path.of(url.getPath()).resolveSibling(""))) {
-                throw OptionException.because(
-                        LISTEN_NODE,
-                        url,
-                        "the socket directory must exist and its path must not exceed "
-                                + ApiServer.MAX_UNIX_DIRECTORY_BYTES + " bytes");
-            }
-        } else if (token == null && !isLoopback(url)) {
-            throw OptionException.because(LISTEN_NODE, url, "a non-loopback address requires " + TOKEN_FILE);
+        check(ApiRules::check);
+        if (isUnix(url) && !ApiServer.canHoldSocket(Path.of(url.getPath()).resolveSibling(""))) {
+            throw OptionException.because(
+                    LISTEN_NODE,
+                    url,
+                    "the socket directory must exist and its path must not exceed " + ApiServer.MAX_UNIX_DIRECTORY_BYTES
+                            + " bytes");
         }
         PeerTlsOptions.checkScheme(LISTEN_METRICS_URLS, metricsUrls, "http", "scheme must be http");
         listeners.add(LISTEN_NODE, url);
         metricsUrls.forEach(metrics -> listeners.add(LISTEN_METRICS_URLS, metrics));
         return new ApiSettings(
+                ApiHost.PROGRAM,
                 url,
                 Optional.ofNullable(token),
                 tls(url.getScheme().equals("https")),
+                Optional.empty(),
                 socketMode(url),
                 List.copyOf(metricsUrls));
     }
 
     /** Rejects an API that would disclose what mutual TLS protects, to local users or on the network. */
     public final void checkProtection(Optional<PeerTls> peerTls) {
-        URI url = Objects.requireNonNull(listen);
-        if (peerTls.filter(PeerTls::clientCertAuth).isEmpty() || isUnix(url)) {
-            return;
+        if (peerTls.filter(PeerTls::clientCertAuth).isPresent()) {
+            check(ApiRules::checkForMutualTls);
         }
-        if (!isLoopback(url) && url.getScheme().equals("http") && !allowPlaintext) {
-            throw OptionException.because(
-                    LISTEN_NODE,
-                    url,
-                    "the peers use mutual TLS, but the token and the entries would cross the network unencrypted; use"
-                            + " https with " + CERT_FILE + " and " + KEY_FILE + ", or set " + ALLOW_PLAINTEXT
-                            + " if something else encrypts this traffic, such as a service mesh");
-        }
-        if (token == null && !allowUnauthenticated) {
-            throw OptionException.because(
-                    LISTEN_NODE,
-                    url,
-                    "the peers use mutual TLS, but every user of this host could use the API to read entries and act"
-                            + " as a member; set " + TOKEN_FILE + ", listen on a Unix socket (unix:/PATH), or set "
-                            + ALLOW_UNAUTHENTICATED + " if loopback is private, as in a Kubernetes pod");
+    }
+
+    private void check(Consumer<ApiRules> rule) {
+        try {
+            rule.accept(new ApiRules(
+                    ApiHost.PROGRAM,
+                    Objects.requireNonNull(listen),
+                    token != null,
+                    allowUnauthenticated,
+                    allowPlaintext));
+        } catch (IllegalArgumentException e) {
+            throw new OptionException(String.valueOf(e.getMessage()));
         }
     }
 
     private static boolean isUnix(URI url) {
         return url.getScheme().equals(SidecarAddress.UNIX);
-    }
-
-    private static boolean isLoopback(URI url) {
-        return !isUnix(url) && HttpUrl.isLoopback(url);
     }
 
     private int socketMode(URI url) {

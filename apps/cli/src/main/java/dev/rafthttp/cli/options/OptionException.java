@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Thrown when an option is invalid or missing. The command prints the message and exits with status 2. */
 public final class OptionException extends RuntimeException {
-    private OptionException(String message) {
+    OptionException(String message) {
         super(message);
     }
 

@@ -2,6 +2,7 @@ package dev.rafthttp.admin.api;
 
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.TlsStatus;
+import dev.rafthttp.admin.config.ApiHost;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Version;
 import dev.rafthttp.admin.events.EventsApi;
@@ -32,7 +33,7 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 
-/** The HTTP API of a sidecar or relay. Must be started once and closed by the same thread. */
+/** The HTTP API of a sidecar, a relay or an embedded transport. Calls that start or close it must not overlap. */
 public final class AdminApi implements AutoCloseable {
     private final Instruments instruments;
     private final Subject subject;
@@ -43,7 +44,7 @@ public final class AdminApi implements AutoCloseable {
     private final ApiServer server;
     private final Optional<MetricsServer> metricsServer;
 
-    /** The sidecar or relay that the API exposes. Implementations must be thread-safe. */
+    /** What the API exposes. Implementations must be thread-safe. */
     public interface Subject extends MemberDirectory {
         /**
          * Returns the response body for {@code GET /v1/status}.
@@ -92,11 +93,15 @@ public final class AdminApi implements AutoCloseable {
         List<Collector> collectors = new ArrayList<>(subject.metrics());
         collectors.addAll(extension.metrics());
         metrics = new MetricsApi(
-                instruments.metrics(), instruments.raft(), collectors, () -> server().rejectedRequests());
+                instruments.metrics(),
+                instruments.raft(),
+                collectors,
+                () -> server().rejectedRequests(),
+                settings.host() == ApiHost.PROGRAM);
         health = new Health(subject::threads);
         Handler all =
                 new ReaderLimit(ApiSettings.MAX_READERS, new Router(version, endpoints), Tap.PATH, EventsApi.PATH);
-        server = new ApiServer(settings, all, ApiSettings.MAX_CONNECTIONS, threads);
+        server = new ApiServer(settings, all, settings.maxConnections(), threads);
         metricsServer = settings.metricsUrls().isEmpty()
                 ? Optional.empty()
                 : Optional.of(new MetricsServer(settings.metricsUrls(), this::handleMonitoring));

@@ -8,6 +8,7 @@ import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.TlsStatus;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.TransportStatus.Removal;
+import dev.rafthttp.admin.config.ApiHost;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.admin.raft.RaftStatus.State;
@@ -24,7 +25,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Derives the current problems of a sidecar or relay from a status snapshot. Not thread-safe. */
+/** Derives the current problems from a status snapshot. Not thread-safe. */
 public final class Diagnosis {
     /**
      * Follower lag is reported only above this threshold, because shorter lags are usually transient. The value matches
@@ -41,6 +42,7 @@ public final class Diagnosis {
     private static final Duration SUSTAINED_PRESSURE = Duration.ofSeconds(3);
 
     private final Function<MemberId, String> names;
+    private final ApiHost host;
     private final List<Finding> found = new ArrayList<>();
 
     /** Members already reported as unreachable or unroutable. Problems with their links are suppressed. */
@@ -90,6 +92,12 @@ public final class Diagnosis {
 
     /** @param names maps member IDs to display names */
     public Diagnosis(Function<MemberId, String> names) {
+        this(names, ApiHost.PROGRAM);
+    }
+
+    /** @param host determines how the advice names a setting */
+    public Diagnosis(Function<MemberId, String> names, ApiHost host) {
+        this.host = host;
         this.names = names;
     }
 
@@ -281,7 +289,7 @@ public final class Diagnosis {
                         link,
                         "Message size limits differ between " + name(from) + " (" + limits.local() + " bytes) and "
                                 + name(peer.id()) + " (" + limits.peer() + " bytes)"
-                                + "; set --max-message-bytes to the same value on both members"));
+                                + "; set " + host.maxMessageBytes + " to the same value on both members"));
     }
 
     private void checkDialect(PeerStatus peer) {

@@ -1,11 +1,13 @@
 package dev.rafthttp.admin.http;
 
 import dev.rafthttp.TlsStatus;
+import dev.rafthttp.admin.config.ApiHost;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.SidecarAddress;
 import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.internal.concurrent.LimitedExecutor;
 import dev.rafthttp.internal.concurrent.SystemScheduler;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.http.ConnectionLimiter;
 import dev.rafthttp.internal.http.ConnectionLimiter.Limits;
 import dev.rafthttp.internal.http.MemberAddresses;
@@ -17,6 +19,7 @@ import dev.rafthttp.internal.runtime.FallbackPool;
 import dev.rafthttp.internal.runtime.SharedBufferPool;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.tls.TlsUsage;
+import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -104,25 +107,22 @@ public final class ApiServer implements AutoCloseable {
      *     allowed
      */
     public ApiServer(ApiSettings settings, Handler api, int connections, FallbackPool threads) {
-        this(
-                settings,
-                api,
-                protectedApi -> guarded(settings.listen(), settings.token(), protectedApi),
-                CLOSE_TIMEOUT,
-                connections,
-                threads);
+        this(settings, api, protectedApi -> guarded(settings, protectedApi), CLOSE_TIMEOUT, connections, threads);
         settings.token().map(ApiToken::new).ifPresent(ApiToken::warnIfFileIsInsecure);
     }
 
-    private static Handler guarded(URI listen, Optional<TokenFile> token, Handler protectedApi) {
+    private static Handler guarded(ApiSettings settings, Handler protectedApi) {
+        URI listen = settings.listen();
+        Optional<TokenFile> token = settings.token();
         Handler api = new DashboardFiles(
                 token.isPresent(),
-                token.<Handler>map(needed -> new TokenGuard(new ApiToken(needed), protectedApi))
+                settings.host(),
+                token.<Handler>map(needed -> new TokenGuard(new ApiToken(needed), settings.host(), protectedApi))
                         .orElse(protectedApi));
         if (isUnix(listen)) {
             return WebGuard.atSocket(api);
         }
-        return token.isPresent() ? WebGuard.anywhere(listen, api) : WebGuard.onLoopback(listen, api);
+        return token.isPresent() ? WebGuard.anywhere(listen, api) : WebGuard.onLoopback(listen, settings.host(), api);
     }
 
     private static boolean isUnix(URI listen) {
@@ -150,7 +150,7 @@ public final class ApiServer implements AutoCloseable {
         this.listen = settings.listen();
         this.closeTimeout = closeTimeout;
         jetty = new Server(threads, null, SharedBufferPool.INSTANCE);
-        jetty.setErrorHandler(new JsonErrors());
+        jetty.setErrorHandler(new JsonErrors(settings.host()));
         int unauthenticated = Math.max(1, connections / 2);
         ConnectionLimiter limiter = new ConnectionLimiter(
                 new Limits(Integer.MAX_VALUE, unauthenticated, unauthenticated, connections, HEADER_TIMEOUT, 0),
@@ -164,7 +164,10 @@ public final class ApiServer implements AutoCloseable {
         http.setInputBufferSize(INPUT_BUFFER_BYTES);
         // Disable Jetty's header cache. It uses 100 KiB per connection, and the memory budget does not account for it.
         http.setHeaderCacheSize(0);
-        HttpConnectionFactory http1 = FieldLimit.newConnectionFactory(http);
+        // The limit extends an internal class of Jetty, which an application's version or module path may not offer.
+        HttpConnectionFactory http1 = settings.host() == ApiHost.PROGRAM
+                ? FieldLimit.newConnectionFactory(http)
+                : new HttpConnectionFactory(http);
         if (isUnix(listen)) {
             // Jetty derives a missing Host header from the local address, but a Unix socket address has no host.
             http.setServerAuthority(new HostPort("localhost"));
@@ -177,6 +180,10 @@ public final class ApiServer implements AutoCloseable {
         jetty.addConnector(connector);
         limiter.addTo(connector);
         this.tls = settings.tls();
+        settings.tlsContext()
+                .ifPresent(context -> new ServerTls(
+                                new TransportConfig.TlsContext(context, false, MemberBinding.NONE), System::nanoTime)
+                        .addTo(connector));
     }
 
     /** Adds a check that precedes all handlers. Call before {@link #start}. */

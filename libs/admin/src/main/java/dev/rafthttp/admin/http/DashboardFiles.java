@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.http;
 
+import dev.rafthttp.admin.config.ApiHost;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -75,6 +76,7 @@ final class DashboardFiles extends Handler.Wrapper {
             .asImmutable();
 
     private final boolean needsToken;
+    private final ApiHost host;
 
     private record File(String resource, String type) {
         byte[] read() throws IOException {
@@ -89,9 +91,10 @@ final class DashboardFiles extends Handler.Wrapper {
         return Map.entry("/dashboard/" + script, new File(RESOURCES + script, SCRIPT));
     }
 
-    DashboardFiles(boolean needsToken, Handler api) {
+    DashboardFiles(boolean needsToken, ApiHost host, Handler api) {
         super(api);
         this.needsToken = needsToken;
+        this.host = host;
     }
 
     @Override
@@ -105,6 +108,7 @@ final class DashboardFiles extends Handler.Wrapper {
             if (needsToken && file.type().startsWith("text/html")) {
                 content = new String(content, StandardCharsets.UTF_8)
                         .replace(NO_TOKEN, TOKEN)
+                        .replace(ApiHost.PROGRAM.tokenFile, host.tokenFile)
                         .getBytes(StandardCharsets.UTF_8);
             }
             response.setStatus(HttpStatus.OK_200);

@@ -1,6 +1,7 @@
 package dev.rafthttp.admin.http;
 
 import dev.rafthttp.AccessLimits;
+import dev.rafthttp.admin.config.ApiHost;
 import dev.rafthttp.internal.http.ConnectionLimiter;
 import dev.rafthttp.internal.http.ConnectionLimiter.Limits;
 import dev.rafthttp.internal.http.FairConnector;
@@ -50,7 +51,7 @@ public final class MetricsServer implements AutoCloseable {
     public MetricsServer(List<URI> urls, Request.Handler monitoring) {
         FallbackPool threads = ServiceThreads.named("metrics");
         jetty = new Server(threads, null, SharedBufferPool.INSTANCE);
-        jetty.setErrorHandler(new JsonErrors());
+        jetty.setErrorHandler(new JsonErrors(ApiHost.PROGRAM));
         ConnectionLimiter limiter = new ConnectionLimiter(
                 new Limits(
                         Integer.MAX_VALUE,

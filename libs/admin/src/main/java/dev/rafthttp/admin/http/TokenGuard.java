@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.http;
 
+import dev.rafthttp.admin.config.ApiHost;
 import java.util.Set;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
@@ -16,10 +17,12 @@ final class TokenGuard extends Handler.Wrapper {
     private static final Set<String> PUBLIC = Set.of("/healthz", "/readyz");
 
     private final ApiToken token;
+    private final ApiHost host;
 
-    TokenGuard(ApiToken token, Handler api) {
+    TokenGuard(ApiToken token, ApiHost host, Handler api) {
         super(api);
         this.token = token;
+        this.host = host;
     }
 
     /** Returns whether the request's path is exempt from authentication. */
@@ -39,7 +42,7 @@ final class TokenGuard extends Handler.Wrapper {
                 response,
                 callback,
                 HttpStatus.UNAUTHORIZED_401,
-                "missing or invalid token; send \"Authorization: Bearer TOKEN\" with the token from --node-token-file");
+                "missing or invalid token; send \"Authorization: Bearer TOKEN\" with the token from " + host.tokenFile);
         return true;
     }
 }

@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.http;
 
+import dev.rafthttp.admin.config.ApiHost;
 import dev.rafthttp.internal.net.UrlHost;
 import java.net.URI;
 import java.util.Locale;
@@ -33,17 +34,16 @@ final class WebGuard extends Handler.Wrapper {
      */
     private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.[0-9]{1,3}){3}|\\[?(::1|(0:){7}1)]?");
 
-    private final boolean isLocal;
+    /** The setting that contains {@link #ownHost}, or null to accept any host name. */
+    private final @Nullable String listenSetting;
+
     private final String origins;
     private final String ownHost;
 
-    /**
-     * @param isLocal whether to accept only loopback host names and {@code ownHost}
-     * @param origins the scheme prefix of the API's origin, or empty if browsers cannot reach the API
-     */
-    private WebGuard(Handler api, boolean isLocal, String origins, String ownHost) {
+    /** @param origins the scheme prefix of the API's origin, or empty if browsers cannot reach the API */
+    private WebGuard(Handler api, @Nullable String listenSetting, String origins, String ownHost) {
         super(api);
-        this.isLocal = isLocal;
+        this.listenSetting = listenSetting;
         this.origins = origins;
         this.ownHost = ownHost;
     }
@@ -52,13 +52,14 @@ final class WebGuard extends Handler.Wrapper {
      * Creates a guard for a loopback API. The guard accepts only loopback host names and the host name in the listen
      * URL.
      */
-    static WebGuard onLoopback(URI listen, Handler api) {
-        return new WebGuard(api, true, origins(listen), lower(UrlHost.of(listen).name()));
+    static WebGuard onLoopback(URI listen, ApiHost host, Handler api) {
+        return new WebGuard(
+                api, host.listen, origins(listen), lower(UrlHost.of(listen).name()));
     }
 
     /** Creates a guard for a token-protected API. The guard accepts any host name. */
     static WebGuard anywhere(URI listen, Handler api) {
-        return new WebGuard(api, false, origins(listen), "");
+        return new WebGuard(api, null, origins(listen), "");
     }
 
     private static String origins(URI listen) {
@@ -67,7 +68,7 @@ final class WebGuard extends Handler.Wrapper {
 
     /** Creates a guard for an API on a Unix socket, which has no host name or origin. */
     static WebGuard atSocket(Handler api) {
-        return new WebGuard(api, false, "", "");
+        return new WebGuard(api, null, "", "");
     }
 
     @Override
@@ -83,8 +84,11 @@ final class WebGuard extends Handler.Wrapper {
 
     private @Nullable String error(Request request) {
         String host = lower(Request.getServerName(request));
-        if (isLocal && !host.equals(ownHost) && !LOOPBACK.matcher(host).matches()) {
-            return "Host \"" + host + "\" is not allowed; use localhost, a loopback address or the --listen-node host";
+        if (listenSetting != null
+                && !host.equals(ownHost)
+                && !LOOPBACK.matcher(host).matches()) {
+            return "Host \"" + host + "\" is not allowed; use localhost, a loopback address or the " + listenSetting
+                    + " host";
         }
         String origin = request.getHeaders().get(HttpHeader.ORIGIN);
         if (origin != null && (origins.isEmpty() || !lower(origin).equals(origins + lower(authority(request))))) {

@@ -25,7 +25,11 @@ public final class MetricsApi {
     public static final String PATH = "/metrics";
 
     private final PrometheusRegistry registry = new PrometheusRegistry();
-    private final PrometheusTextFormatWriter writer = PrometheusTextFormatWriter.create();
+
+    @SuppressWarnings("deprecation") // Its replacement is not in all supported versions.
+    private final PrometheusTextFormatWriter writer = new PrometheusTextFormatWriter(false);
+
+    private final boolean includesJvm;
 
     /** Registers the JVM metrics on first use, because registering them eagerly would slow down startup. */
     private static final class JvmRegistry {
@@ -41,12 +45,15 @@ public final class MetricsApi {
      * @param raft the source of the inferred Raft metrics
      * @param others additional collectors
      * @param rejected supplies the number of rejected API requests, by status code
+     * @param includesJvm whether to export the JVM's metrics, whose listeners remain for as long as the JVM runs
      */
     public MetricsApi(
             PrometheusMetrics transports,
             RaftObserver raft,
             List<? extends Collector> others,
-            Supplier<Map<Integer, Long>> rejected) {
+            Supplier<Map<Integer, Long>> rejected,
+            boolean includesJvm) {
+        this.includesJvm = includesJvm;
         registry.register(transports);
         registry.register(new RaftMetrics(raft));
         others.forEach(registry::register);
@@ -63,7 +70,9 @@ public final class MetricsApi {
         }
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         writer.write(text, registry.scrape());
-        writer.write(text, JvmRegistry.REGISTRY.scrape());
+        if (includesJvm) {
+            writer.write(text, JvmRegistry.REGISTRY.scrape());
+        }
         response.setStatus(HttpStatus.OK_200);
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, writer.getContentType());
         response.write(true, ByteBuffer.wrap(text.toByteArray()), callback);

@@ -471,10 +471,7 @@ function askForToken(why) {
   $("main").hidden = true;
   live("waiting", "Waiting for the token");
   document.title = "Token required – rafthttp";
-  write(
-    $("token-note"),
-    `${why} Enter the token from --node-token-file. It is stored until you close this tab.`.trim(),
-  );
+  write($("token-error"), why);
   $("token").focus();
   return new Promise((given) => {
     $("ask").onsubmit = (event) => {

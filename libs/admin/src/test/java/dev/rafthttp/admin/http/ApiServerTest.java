@@ -2,6 +2,7 @@ package dev.rafthttp.admin.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.admin.config.ApiHost;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.internal.runtime.FallbackPool;
 import dev.rafthttp.testkit.FreeUrls;
@@ -37,7 +38,13 @@ class ApiServerTest {
     void shouldCreateUnixSocketWithGivenMode(String mode, String expected, @TempDir Path directory) throws IOException {
         Path socket = directory.resolve("s");
         ApiSettings settings = new ApiSettings(
-                URI.create("unix:" + socket), Optional.empty(), Optional.empty(), Integer.parseInt(mode, 8), List.of());
+                ApiHost.PROGRAM,
+                URI.create("unix:" + socket),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Integer.parseInt(mode, 8),
+                List.of());
 
         try (ApiServer server = new ApiServer(settings, new Handler.Sequence(), 8, new FallbackPool("api"))) {
             server.start();
