@@ -34,6 +34,10 @@
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-zstd</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-nemesis</artifactId>
     </dependency>
     <dependency>

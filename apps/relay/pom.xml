@@ -26,6 +26,11 @@
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-zstd</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-testkit</artifactId>
       <scope>test</scope>
     </dependency>

@@ -37,6 +37,11 @@
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-dashboard</artifactId>
+      <version>${rafthttp.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-sidecar-client</artifactId>
       <version>${rafthttp.version}</version>
     </dependency>

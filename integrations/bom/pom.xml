@@ -55,6 +55,11 @@
       </dependency>
       <dependency>
         <groupId>dev.rafthttp</groupId>
+        <artifactId>rafthttp-dashboard</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.rafthttp</groupId>
         <artifactId>rafthttp-safety</artifactId>
         <version>${project.version}</version>
       </dependency>

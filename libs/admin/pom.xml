@@ -14,8 +14,13 @@
   <artifactId>rafthttp-admin</artifactId>
   <name>rafthttp admin</name>
   <description>
-    Shared by the sidecar and the relay: the HTTP API server, events, tap, metrics and the dashboard.
+    Shared by the sidecar, the relay and the embedded dashboard: the HTTP API server, events, tap, metrics and the page.
   </description>
+
+  <properties>
+    <!-- Only FieldLimit needs this, and only programs on the class path load it. -->
+    <jetty.internals>--add-exports=org.eclipse.jetty.server/org.eclipse.jetty.server.internal=dev.rafthttp.admin</jetty.internals>
+  </properties>
 
   <dependencies>
     <dependency>
@@ -25,10 +30,6 @@
     <dependency>
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-metrics</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-zstd</artifactId>
     </dependency>
     <dependency>
       <groupId>io.prometheus</groupId>
@@ -89,6 +90,23 @@
       </resource>
     </resources>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration>
+          <compilerArgs combine.children="append">
+            <arg>${jetty.internals}</arg>
+          </compilerArgs>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <configuration>
+          <!-- The module exports no API, so there is nothing to document on the module path. -->
+          <legacyMode>true</legacyMode>
+        </configuration>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>

@@ -41,6 +41,10 @@
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-dashboard</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-junit</artifactId>
     </dependency>
     <dependency>

@@ -8,5 +8,7 @@ module dev.rafthttp.client {
     exports dev.rafthttp.internal.client to
             dev.rafthttp.server;
     exports dev.rafthttp.internal.runtime to
+            dev.rafthttp.admin,
+            dev.rafthttp.dashboard,
             dev.rafthttp.server;
 }

@@ -21,26 +21,33 @@ module dev.rafthttp.core {
             dev.rafthttp.client,
             dev.rafthttp.server;
     exports dev.rafthttp.internal.concurrent to
+            dev.rafthttp.admin,
             dev.rafthttp.client,
             dev.rafthttp.microraft,
             dev.rafthttp.microraft.store,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.config to
+            dev.rafthttp.admin,
             dev.rafthttp.client,
+            dev.rafthttp.dashboard,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.error to
+            dev.rafthttp.admin,
             dev.rafthttp.client,
             dev.rafthttp.server;
     exports dev.rafthttp.internal.events to
+            dev.rafthttp.admin,
             dev.rafthttp.client,
+            dev.rafthttp.dashboard,
             dev.rafthttp.server;
     exports dev.rafthttp.internal.health to
             dev.rafthttp.client,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.io to
+            dev.rafthttp.admin,
             dev.rafthttp.client,
             dev.rafthttp.microraft,
             dev.rafthttp.microraft.store;
@@ -48,17 +55,23 @@ module dev.rafthttp.core {
             dev.rafthttp.client,
             dev.rafthttp.server;
     exports dev.rafthttp.internal.log to
+            dev.rafthttp.admin,
             dev.rafthttp.client,
+            dev.rafthttp.dashboard,
             dev.rafthttp.microraft,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.memory to
+            dev.rafthttp.admin,
             dev.rafthttp.client,
+            dev.rafthttp.dashboard,
             dev.rafthttp.microraft,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.net to
+            dev.rafthttp.admin,
             dev.rafthttp.client,
+            dev.rafthttp.dashboard,
             dev.rafthttp.microraft,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
@@ -79,6 +92,7 @@ module dev.rafthttp.core {
             dev.rafthttp.client,
             dev.rafthttp.server;
     exports dev.rafthttp.internal.protocol to
+            dev.rafthttp.admin,
             dev.rafthttp.client,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
@@ -86,6 +100,7 @@ module dev.rafthttp.core {
             dev.rafthttp.client,
             dev.rafthttp.server;
     exports dev.rafthttp.internal.snapshot.receive to
+            dev.rafthttp.admin,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.snapshot.send to
@@ -96,7 +111,9 @@ module dev.rafthttp.core {
             dev.rafthttp.client,
             dev.rafthttp.server;
     exports dev.rafthttp.internal.tls to
+            dev.rafthttp.admin,
             dev.rafthttp.client,
+            dev.rafthttp.dashboard,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
 }

@@ -2,11 +2,14 @@ package dev.rafthttp.transport;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.server.TransportInternals;
+import dev.rafthttp.internal.server.TransportObserver;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
+import java.util.function.Function;
 
 /** Extends the builder with internal settings. */
 final class InternalBuilder extends JettyRaftTransport.Builder implements TransportInternals.Builder {
@@ -29,6 +32,15 @@ final class InternalBuilder extends JettyRaftTransport.Builder implements Transp
     @Override
     public InternalBuilder snapshotDirectory(StagingDirectory directory) {
         snapshots = directory;
+        return this;
+    }
+
+    @Override
+    public InternalBuilder observer(Function<TransportConfig, TransportObserver> factory) {
+        if (observers != null) {
+            throw new IllegalStateException("the transport already has a dashboard");
+        }
+        observers = factory;
         return this;
     }
 

@@ -26,6 +26,7 @@ import dev.rafthttp.internal.net.ProxyUrl;
 import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.runtime.TransportRuntime;
+import dev.rafthttp.internal.server.TransportObserver;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import dev.rafthttp.internal.snapshot.send.SnapshotRateLimiter;
 import dev.rafthttp.internal.tls.TlsFileException;
@@ -49,6 +50,8 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
@@ -265,6 +268,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         HttpConnections httpConnections = HttpConnections.DEFAULT;
 
         private @Nullable ScheduledExecutorService scheduler;
+
+        @Nullable Function<TransportConfig, TransportObserver> observers;
 
         Builder(MemberId member, ClusterId cluster) {
             this.member = requireNonNull(member, "member");
@@ -648,17 +653,30 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          */
         public JettyRaftTransport build(RaftCallback callback) {
             requireNonNull(callback, "callback");
-            return newTransport(new TransportRuntime(checkedConfig(), callback, listeners, hooks), true);
+            return newTransport((config, all) -> new TransportRuntime(config, callback, all, hooks), true);
         }
 
         /** The sidecar and the relay have their own diagnoses, so their transports do not warn of misuse. */
         ListeningTransport buildFor(RaftNode node) {
-            return newTransport(new TransportRuntime(checkedConfig(), listeners, hooks, pool -> node), false);
+            return newTransport((config, all) -> new TransportRuntime(config, all, hooks, pool -> node), false);
         }
 
-        private ListeningTransport newTransport(TransportRuntime runtime, boolean warnsOfMisuse) {
+        private ListeningTransport newTransport(
+                BiFunction<TransportConfig, List<TransportListener>, TransportRuntime> runtimes,
+                boolean warnsOfMisuse) {
+            TransportConfig config = checkedConfig();
+            Optional<TransportObserver> observer =
+                    Optional.ofNullable(observers).map(factory -> factory.apply(config));
+            List<TransportListener> all = new ArrayList<>(listeners);
+            observer.ifPresent(all::add);
+            observer.map(TransportObserver::listeners).ifPresent(all::addAll);
             ListeningTransport transport = new ListeningTransport(
-                    runtime, httpConnections, addresses, Optional.ofNullable(snapshots), warnsOfMisuse);
+                    runtimes.apply(config, all),
+                    httpConnections,
+                    addresses,
+                    Optional.ofNullable(snapshots),
+                    observer,
+                    warnsOfMisuse);
             peers.forEach(transport::addPeer);
             return transport;
         }

@@ -20,6 +20,7 @@ import dev.rafthttp.internal.runtime.TransportRuntime;
 import dev.rafthttp.internal.server.RaftHttpServer;
 import dev.rafthttp.internal.server.RaftServlets;
 import dev.rafthttp.internal.server.TransportInternals;
+import dev.rafthttp.internal.server.TransportObserver;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import dev.rafthttp.internal.snapshot.receive.Uploads;
 import dev.rafthttp.raftpb.Message;
@@ -29,10 +30,12 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.slf4j.Logger;
@@ -52,6 +55,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     private final MemberAddresses memberAddresses;
     private final RaftHttpServer server;
     private final UsageWarnings usage;
+    private final Optional<TransportObserver> observer;
     private final boolean warnsOfMisuse;
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
@@ -63,7 +67,9 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
             HttpConnections connections,
             List<InetSocketAddress> addresses,
             Optional<StagingDirectory> snapshots,
+            Optional<TransportObserver> observer,
             boolean warnsOfMisuse) {
+        this.observer = observer;
         this.runtime = runtime;
         this.warnsOfMisuse = warnsOfMisuse;
         manager = new PeerManager(runtime);
@@ -73,6 +79,10 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
                 manager::peerAddresses, runtime.environment().scheduler()::nanoTime);
         server = new RaftHttpServer(runtime, connections, servlets, memberAddresses, addresses);
         usage = new UsageWarnings(runtime.environment().config().memberId(), manager.registry(), !addresses.isEmpty());
+        if (addresses.isEmpty()) {
+            // The application may mount the transport after it has started.
+            observer.ifPresent(TransportObserver::onMount);
+        }
     }
 
     /**
@@ -85,6 +95,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
         usage.onStart();
         closed.thenRun(runtime.environment().listeners().onStart(manager::status));
         try {
+            observer.ifPresent(present -> present.bind(this));
             server.bind();
             manager.listeningOn(server.boundUrls());
             Interrupts.deferDuring(() -> uploads.ifPresent(Uploads::start));
@@ -92,6 +103,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
                 manager.start();
                 Interrupts.deferDuring(server::start);
             });
+            Interrupts.deferDuring(() -> observer.ifPresent(TransportObserver::start));
             if (warnsOfMisuse) {
                 startChecks();
             }
@@ -142,12 +154,19 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
         manager.stop();
         checks.cancel();
         uploads.ifPresent(Uploads::close);
+        observer.ifPresent(this::stopObserver);
         runtime.close();
         closed.complete(null);
         if (!isMounted) {
             // Requests in the application's server outlive the transport, and release their memory when they end.
             runtime.environment().memory().ledger().assertSettled();
         }
+    }
+
+    private void stopObserver(TransportObserver running) {
+        MemberId member = runtime.environment().config().memberId();
+        runtime.closing()
+                .stop("rafthttp-" + member + "-dashboard-stop", "the dashboard of member " + member, running::close);
     }
 
     @Override
@@ -157,6 +176,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
             throw new IllegalStateException("cannot enforce connection limits in the application's server;"
                     + " set limits on its connectors instead");
         }
+        observer.ifPresent(TransportObserver::onMount);
         MemberId member = runtime.environment().config().memberId();
         LOG.warn(
                 "mounted member {} on the application's server; that server must enforce connection limits"
@@ -309,6 +329,16 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
         Map<String, Executor> threads = manager.threads();
         threads.putAll(server.selectors());
         return threads;
+    }
+
+    @Override
+    public void schedule(Runnable task, long delayMillis) {
+        runtime.environment().scheduler().schedule(task, TimeUnit.MILLISECONDS.toNanos(delayMillis));
+    }
+
+    @Override
+    public void setVoters(Set<MemberId> voters) {
+        observer.ifPresent(present -> present.setVoters(voters));
     }
 
     @Override

@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,6 +81,7 @@ final class GroupPeers {
         }
         Collection<RaftEndpoint> voters = report.getEffectiveMembers().getVotingMembers();
         now.forEach(member -> put((MemberEndpoint) member, !voters.contains(member)));
+        link.setVoters(voters.stream().map(GroupPeers::id).collect(Collectors.toSet()));
         // A leader that has removed itself remains a peer until it steps down.
         if (newLeader != null && members.contains(newLeader)) {
             now.add(newLeader);

@@ -24,6 +24,7 @@ final class LinkOptions {
     private @Nullable Consumer<JettyRaftTransport.Builder> transport;
     private @Nullable Path uploadDirectory;
     private @Nullable Supplier<SidecarClient.Builder> sidecar;
+    private @Nullable URI sidecarAddress;
     private @Nullable Function<RaftCallback, PeerLink> custom;
 
     /** The member's side of a link. */
@@ -69,6 +70,7 @@ final class LinkOptions {
     }
 
     void sidecar(URI address, Consumer<SidecarClient.Builder> options) {
+        sidecarAddress = address;
         sidecar = () -> {
             SidecarClient.Builder client = SidecarClient.builder(address, local.id(), cluster);
             options.accept(client);
@@ -94,7 +96,8 @@ final class LinkOptions {
             return custom.apply(owner.callback);
         }
         if (sidecar != null) {
-            rejectTransportOptions("a sidecar; use the sidecar's options instead");
+            rejectTransportOptions(
+                    "a sidecar; use the sidecar's options instead, and its dashboard at " + sidecarAddress);
             return SidecarLink.of(sidecar.get(), owner);
         }
         members.forEach(LinkOptions::requireUrl);

@@ -2,6 +2,7 @@ package dev.rafthttp.microraft;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
+import java.util.Set;
 
 /**
  * A transport whose peers the member manages. It changes them one at a time, because {@link RaftTransport#setPeers}
@@ -10,6 +11,9 @@ import dev.rafthttp.RaftTransport;
 interface ManagedLink extends LibraryLink {
     /** Adds a member, which may be the local one, or changes whether it is a learner. */
     void addPeer(MemberEndpoint member, boolean isLearner);
+
+    /** States the voters for the dashboard. A sidecar derives them from its peers. */
+    default void setVoters(Set<MemberId> voters) {}
 
     /** Returns whether a member was accepted as a remote at other URLs, and {@link #addPeer} would replace those. */
     boolean isRemoteElsewhere(MemberEndpoint member);

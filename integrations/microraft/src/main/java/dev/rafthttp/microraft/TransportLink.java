@@ -1,8 +1,10 @@
 package dev.rafthttp.microraft;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.util.Collections;
+import java.util.Set;
 
 /** Connects a member to its peers through an in-process transport. */
 record TransportLink(MemberId local, JettyRaftTransport transport, ChunkReceiver uploads) implements ManagedLink {
@@ -19,6 +21,11 @@ record TransportLink(MemberId local, JettyRaftTransport transport, ChunkReceiver
         if (!member.id().equals(local)) {
             transport.addPeer(member.id(), member.urls());
         }
+    }
+
+    @Override
+    public void setVoters(Set<MemberId> voters) {
+        Internals.of(transport).setVoters(voters);
     }
 
     @Override

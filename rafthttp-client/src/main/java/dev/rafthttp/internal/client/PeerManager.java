@@ -120,6 +120,7 @@ public final class PeerManager {
         if (to == null) {
             droppedForUnknown(envelope);
         } else {
+            environment.listeners().observeSent(envelope);
             to.useForSending().send(envelope);
         }
     }
@@ -147,6 +148,7 @@ public final class PeerManager {
         if (to == null) {
             droppedForUnknown(envelope);
         } else {
+            environment.listeners().observeSent(envelope);
             to.useForSending().enqueue(envelope);
         }
     }
@@ -180,6 +182,7 @@ public final class PeerManager {
         }
         PeerConnections peer = peers.get(snapshot.peer());
         if (peer != null) {
+            environment.listeners().observeSent(snapshot);
             if (inline) {
                 // A group's message may need a stream.
                 peer.useForSending();

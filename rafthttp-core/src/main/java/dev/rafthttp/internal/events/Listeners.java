@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.events;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.TransportStatus;
@@ -15,15 +16,36 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Combines a transport's listeners into one, and isolates the transport from their exceptions. Thread-safe. */
 public final class Listeners implements TransportListener {
     private final List<TransportListener> all;
     private final RateLimitedLogger log;
+    private final @Nullable MessageObserver observer;
 
     public Listeners(List<? extends TransportListener> all, Clock clock) {
         this.all = List.copyOf(all);
         this.log = new RateLimitedLogger(Listeners.class, clock::nanoTime);
+        this.observer = all.stream()
+                .filter(MessageObserver.class::isInstance)
+                .map(MessageObserver.class::cast)
+                .findAny()
+                .orElse(null);
+    }
+
+    /** Shows an outbound message to the {@link MessageObserver}, if there is one. */
+    public void observeSent(Envelope envelope) {
+        if (observer != null) {
+            observer.sent(envelope);
+        }
+    }
+
+    /** Shows an inbound message to the {@link MessageObserver}, if there is one. */
+    public void observeReceived(Envelope envelope) {
+        if (observer != null) {
+            observer.received(envelope);
+        }
     }
 
     @Override

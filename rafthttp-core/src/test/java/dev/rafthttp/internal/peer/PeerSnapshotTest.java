@@ -192,9 +192,9 @@ class PeerSnapshotTest {
 
     @Test
     void shouldCountInboundSnapshots() {
-        harness.peer.posts().countReceived(SNAPSHOT);
+        harness.peer.posts().countReceived(Envelope.of(SNAPSHOT));
         harness.peer.stats().newSnapshotMeter(Direction.INBOUND, 0, 1, 1).end(true, 5000);
-        harness.peer.posts().countReceived(SNAPSHOT);
+        harness.peer.posts().countReceived(Envelope.of(SNAPSHOT));
         harness.peer.stats().newSnapshotMeter(Direction.INBOUND, 0, 1, 1).end(false, 100);
 
         assertThat(harness.peer.status().received()).isEqualTo(2);

@@ -189,7 +189,7 @@ final class SnapshotServlet extends HttpServlet {
             write(staged, body, Math.max(0, request.getContentLengthLong() - body.bytes()));
             // Validate the sender again, because it may have been removed or updated while the data was being read.
             admission.checkSnapshot(post, snapshot.message(), request);
-            peer.posts().countReceived(snapshot.message());
+            peer.posts().countReceived(snapshot);
             return staged.deliver(peer.posts(), post.attachment(), snapshot, false)
                     .whenComplete((done, failure) -> staged.discard());
         } catch (Throwable e) {

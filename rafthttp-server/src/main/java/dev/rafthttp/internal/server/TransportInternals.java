@@ -4,6 +4,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.internal.client.PeerControl;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.node.RaftNode;
@@ -11,7 +12,12 @@ import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.runtime.TransportRuntime;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
 
 /**
  * The internal interface of a transport, for applications that are released together with the library (ADR 1).
@@ -29,6 +35,13 @@ public interface TransportInternals extends RaftTransport {
         /** Replaces the snapshot receiver with a directory that the application also uses. */
         Builder snapshotDirectory(StagingDirectory directory);
 
+        /**
+         * Gives each transport that is built an observer.
+         *
+         * @throws IllegalStateException if the builder already has one
+         */
+        Builder observer(Function<TransportConfig, TransportObserver> factory);
+
         /** Returns the message size limit that results from the current settings. */
         int messageLimit();
 
@@ -44,6 +57,21 @@ public interface TransportInternals extends RaftTransport {
 
     /** See {@code JettyRaftTransport.status}. */
     TransportStatus status();
+
+    /** See {@code JettyRaftTransport.threads}. */
+    Map<String, Executor> threads();
+
+    /** See {@code JettyRaftTransport.rejectedConnections}. */
+    SortedMap<String, Long> rejectedConnections();
+
+    /** See {@code JettyRaftTransport.rejectedRequests}. */
+    SortedMap<Integer, Long> rejectedRequests();
+
+    /** Runs a task on the transport's timer thread, unless the transport closes first. The task must not block. */
+    void schedule(Runnable task, long delayMillis);
+
+    /** Passes the voters of group 0, which messages do not reveal, to the {@link TransportObserver}, if any. */
+    void setVoters(Set<MemberId> voters);
 
     /** Returns the operations on peers that the public API does not offer. */
     PeerControl peers();

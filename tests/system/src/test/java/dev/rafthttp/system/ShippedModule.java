@@ -23,13 +23,14 @@ enum ShippedModule {
     SIDECAR_CLIENT("clients/java", CORE, SESSION_PROTOCOL),
     MICRORAFT("integrations/microraft", SERVER, SIDECAR_CLIENT),
     MICRORAFT_STORE("integrations/microraft-store", MICRORAFT),
-    ADMIN("libs/admin", SERVER, METRICS, ZSTD),
+    ADMIN("libs/admin", SERVER, METRICS),
+    DASHBOARD("integrations/dashboard", ADMIN),
     SIDECAR("apps/sidecar", ADMIN, SESSION_PROTOCOL),
     RELAY("apps/relay", ADMIN),
     NEMESIS("apps/nemesis", SIDECAR, RELAY, SAFETY),
     JUNIT("apps/junit", NEMESIS, SIDECAR_CLIENT),
-    CLI("apps/cli", NEMESIS, SIDECAR_CLIENT),
-    KVSTORE("examples/microraft", MICRORAFT_STORE);
+    CLI("apps/cli", NEMESIS, SIDECAR_CLIENT, ZSTD),
+    KVSTORE("examples/microraft", MICRORAFT_STORE, DASHBOARD);
 
     /** The main classes of all modules. */
     static final JavaClasses CLASSES = new ClassFileImporter()

@@ -116,7 +116,7 @@ final class StatusReport {
 
     private String observer() {
         if (status.member() != null) {
-            return "the sidecar for member " + name(status.member());
+            return ("library".equals(status.form()) ? "member " : "the sidecar for member ") + name(status.member());
         }
         if (status.directions() == null) {
             return "the test cluster";

@@ -5,11 +5,12 @@ import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.extension.Extension;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
 import java.util.Optional;
 
 /**
- * The observers that a sidecar or relay feeds, and that {@link AdminApi} exposes.
+ * The observers that a sidecar, a relay or an embedded transport feeds, and that {@link AdminApi} exposes.
  *
  * @param isShared whether they observe all members of the cluster, and therefore each message only at its sender
  */
@@ -22,10 +23,15 @@ public record Instruments(
      * @param self the local member, or empty if the process serves all members
      */
     public static Instruments of(Optional<MemberId> self) {
+        return of(self, MemoryBudget.ofProcess());
+    }
+
+    /** @param budget is charged for the messages that wait for a reader of the tap */
+    public static Instruments of(Optional<MemberId> self, MemoryBudget budget) {
         return new Instruments(
                 self.isEmpty(),
                 new EventLog(),
-                new Tap(),
+                new Tap(budget),
                 new RaftObserver(self),
                 new PrometheusMetrics(),
                 Extension.NONE);

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.util.List;
+import java.util.Objects;
 
 /** Thrown when a listen URL cannot be bound, usually because the address is in use. */
 public final class CannotListenException extends CannotRunException {
@@ -25,6 +26,14 @@ public final class CannotListenException extends CannotRunException {
     /** Returns the listen URLs, at least one of which failed to bind. */
     public List<URI> urls() {
         return urls;
+    }
+
+    /** Returns the failure of the socket. */
+    public IOException bindFailure() {
+        Throwable cause = Objects.requireNonNull(getCause());
+        return cause instanceof UncheckedIOException unchecked
+                ? Objects.requireNonNull(unchecked.getCause())
+                : (IOException) cause;
     }
 
     private static String reason(IOException cause) {

@@ -23,8 +23,8 @@ import org.eclipse.jetty.util.Callback;
  * token and sends it with its API requests.
  */
 final class DashboardFiles extends Handler.Wrapper {
-    private static final String RESOURCES = "/dev/rafthttp/admin/dashboard/";
-    private static final String UPLOT = "/META-INF/resources/webjars/uplot/1.6.30/dist/";
+    private static final String RESOURCES = "dev/rafthttp/admin/dashboard/";
+    private static final String UPLOT = "META-INF/resources/webjars/uplot/1.6.30/dist/";
 
     private static final String SCRIPT = "text/javascript; charset=utf-8";
     private static final String STYLE = "text/css; charset=utf-8";
@@ -80,8 +80,9 @@ final class DashboardFiles extends Handler.Wrapper {
 
     private record File(String resource, String type) {
         byte[] read() throws IOException {
-            try (InputStream content =
-                    Objects.requireNonNull(DashboardFiles.class.getResourceAsStream(resource), resource)) {
+            // On the module path, only the class loader finds the resources of another jar.
+            try (InputStream content = Objects.requireNonNull(
+                    DashboardFiles.class.getClassLoader().getResourceAsStream(resource), resource)) {
                 return content.readAllBytes();
             }
         }

@@ -19,6 +19,14 @@ public record RoutedMessage(long group, long from, long to, Message message) {
         return new RoutedMessage(Envelope.NO_GROUP, message.getFrom(), message.getTo(), message);
     }
 
+    /** Wraps a message sent by the given member. */
+    public static RoutedMessage sentBy(MemberId member, Envelope envelope) {
+        return envelope.group() == Envelope.NO_GROUP
+                ? of(envelope.message())
+                : new RoutedMessage(
+                        envelope.group(), member.value(), envelope.peer().value(), envelope.message());
+    }
+
     /** Wraps a message received by the given member. */
     public static RoutedMessage receivedBy(MemberId member, Envelope envelope) {
         return envelope.group() == Envelope.NO_GROUP

@@ -5,6 +5,8 @@ import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.diagnosis.Diagnosis;
+import dev.rafthttp.internal.events.InternalEvent;
+import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
@@ -52,6 +54,22 @@ public final class SendFailures implements TransportListener {
     @Override
     public PeerListener forPeer(MemberId peer) {
         return new History(peer);
+    }
+
+    /** Returns a listener that passes the transport's snapshot results to {@link #snapshotEnded}. A sidecar knows more. */
+    public TransportListener snapshotResults() {
+        return peer -> new InternalListener() {
+            @Override
+            public void onEvent(PeerEvent event) {}
+
+            @Override
+            public void onEvent(InternalEvent event) {
+                if (event instanceof InternalEvent.SnapshotReported result) {
+                    snapshotEnded(
+                            peer, result.snapshot().group(), result.failure().orElse(""));
+                }
+            }
+        };
     }
 
     /** @param error the cause of the failure, or the empty string */

@@ -39,7 +39,12 @@ public final class Tap {
 
     private final SerializedExecutor serializer = new SerializedExecutor();
     private final Set<TapQueue> queues = ConcurrentHashMap.newKeySet();
+    private final MemoryBudget budget;
     private volatile boolean hasReaders;
+
+    public Tap(MemoryBudget budget) {
+        this.budget = budget;
+    }
 
     /** Publishes an ungrouped message to the readers. */
     public void observe(Message message) {
@@ -85,7 +90,7 @@ public final class Tap {
         if (!Json.startStream(request, response, callback, json ? MessageJson.CONTENT_TYPE : TEXT + UTF_8)) {
             return;
         }
-        TapQueue queue = new TapQueue(filter, json ? TapLine.JSON : TapLine.TEXT, MemoryBudget.ofProcess());
+        TapQueue queue = new TapQueue(filter, json ? TapLine.JSON : TapLine.TEXT, budget);
         PagedResponse paged = new PagedResponse(
                 request, response, callback, queue, pageExecutor(request.getComponents()), completed -> remove(queue));
         queue.reader(paged);

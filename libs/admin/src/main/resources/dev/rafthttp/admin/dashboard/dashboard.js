@@ -337,6 +337,7 @@ function show() {
   }
   const self = {
     sidecar: `Sidecar for ${cluster.nameOf(cluster.self)}`,
+    library: `Member ${cluster.nameOf(cluster.self)}`,
     relay: "Relay",
     "test-cluster": "Test cluster",
   }[cluster.form];

@@ -1,4 +1,4 @@
-// Normalizes the sidecar and relay responses of GET /v1/status and GET /metrics into a common model.
+// Normalizes the responses of GET /v1/status and GET /metrics into a common model.
 
 import { withLocalTimes, withoutExceptions } from "./words.js";
 
@@ -107,7 +107,7 @@ function ofSidecar(status) {
   const names = new Map(status.peers.map((peer) => [peer.id, peer.name]));
   names.set(status.member, status.name);
   return {
-    form: "sidecar",
+    form: status.form ?? "sidecar",
     self: status.member,
     names,
     node: status.node,

@@ -88,6 +88,7 @@ public final class Inbox {
         if (nodeOf(attachment, lane, envelope) == null) {
             return null;
         }
+        environment.listeners().observeReceived(envelope);
         NodeQueues current = queues;
         if (current == null || !current.attachment.equals(attachment)) {
             current = openQueues(attachment);

@@ -94,7 +94,7 @@ public final class PostReceiver {
     public CompletionStage<Void> deliver(Attachment attachment, Message m) throws Exception {
         Envelope envelope = new Envelope(peer, Envelope.NO_GROUP, m);
         RaftNode node = requireNode(attachment, envelope);
-        countReceived(m);
+        countReceived(envelope);
         // Keep no reference to the message, which the node may free before its stage completes.
         MessageType type = m.getType();
         try {
@@ -133,13 +133,16 @@ public final class PostReceiver {
         if (node == null) {
             throw new NodeDetachedException();
         }
+
         return node;
     }
 
     /**
      * Counts a posted message as received. The caller is responsible for delivering the message and any snapshot data.
      */
-    public void countReceived(Message m) {
+    public void countReceived(Envelope posted) {
+        environment.listeners().observeReceived(posted);
+        Message m = posted.message();
         events.received(Lane.PIPELINE, m.getType(), 1, m.getSerializedSize());
     }
 }

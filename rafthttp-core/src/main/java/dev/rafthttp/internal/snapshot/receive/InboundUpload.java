@@ -345,9 +345,10 @@ final class InboundUpload {
         try {
             deleteAbandoned();
             Message message = extract(writer.file(), charge, staged.file());
-            sender.posts().countReceived(message);
+            Envelope snapshot = new Envelope(sender.id(), group, message);
+            sender.posts().countReceived(snapshot);
             owner.execute(() -> beginWait(staged));
-            outcome = staged.deliver(sender.posts(), attachment, new Envelope(sender.id(), group, message), inline);
+            outcome = staged.deliver(sender.posts(), attachment, snapshot, inline);
         } catch (Throwable e) {
             outcome = CompletableFuture.failedStage(e);
         }
