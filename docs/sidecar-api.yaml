@@ -904,7 +904,7 @@ components:
     Raft:
       description: Raft state inferred from the observed messages (see "Raft status" in docs/guides/operations.md). Unknown values are absent. The fields from `state` to `followers` describe group 0.
       type: object
-      required: [time, state, followers, unreachable, withoutNode, elections, outages]
+      required: [time, state, followers, unreachable, withoutNode, elections, outages, snapshots]
       additionalProperties: false
       properties:
         time:
@@ -950,6 +950,10 @@ components:
           description: Newest first.
           type: array
           items: {$ref: "#/components/schemas/RaftOutage"}
+        snapshots:
+          description: The snapshots in progress, and then the latest that have ended, newest first.
+          type: array
+          items: {$ref: "#/components/schemas/RaftSnapshot"}
         groups: {$ref: "#/components/schemas/RaftGroups"}
     RaftQuorum:
       description: The number of participating voters.
@@ -1035,6 +1039,52 @@ components:
           description: The number of disconnects in quick succession.
           $ref: "#/components/schemas/Count"
         reason:
+          type: string
+    RaftSnapshot:
+      description: All transfers of one group, term and index to one member. A transfer is an upload or a message.
+      type: object
+      required: [to, from, term, index, side, state, catchingUp, started, bytes, bytesPerSecond, transfers, failures, retries]
+      additionalProperties: false
+      properties:
+        to: {$ref: "#/components/schemas/Id"}
+        from: {$ref: "#/components/schemas/Ids"}
+        group: {$ref: "#/components/schemas/Group"}
+        term: {$ref: "#/components/schemas/Uint64"}
+        index: {$ref: "#/components/schemas/Uint64"}
+        side:
+          description: The end that `state` and the counts describe. A relay first receives a snapshot, and then sends it.
+          enum: [sending, receiving]
+        state:
+          description: |
+            The state of a transfer, where `resuming` follows an interruption, or a result. `finished`: the member has
+            acknowledged a later entry. `failed`: the last transfer has failed. `delivered`: no data for 5 s, without
+            either. Further data continues a snapshot that has not finished.
+          enum: [queued, resuming, transferring, completing, waiting, finished, failed, delivered]
+        catchingUp:
+          description: Whether data has moved in the last 5 s, and the snapshot has neither finished nor failed since.
+          type: boolean
+        started: {$ref: "#/components/schemas/Time"}
+        ended:
+          description: When data last moved, or the last transfer failed. Present with a result.
+          $ref: "#/components/schemas/Time"
+        bytes:
+          description: The size of the data and the messages so far. A repeated chunk counts again.
+          $ref: "#/components/schemas/Count"
+        totalBytes:
+          description: Present only during the first transfer, if its size is known.
+          $ref: "#/components/schemas/Count"
+        bytesPerSecond: {$ref: "#/components/schemas/Count"}
+        remainingSeconds: {$ref: "#/components/schemas/NonNegative"}
+        transfers:
+          description: The number of transfers that were delivered.
+          $ref: "#/components/schemas/Count"
+        failures: {$ref: "#/components/schemas/Count"}
+        error:
+          description: The cause of the last failure.
+          type: string
+        retries: {$ref: "#/components/schemas/Counts"}
+        lastError:
+          description: The cause of the last retry.
           type: string
     RaftGroups:
       description: A summary of all groups. Absent while no group other than 0 is known.

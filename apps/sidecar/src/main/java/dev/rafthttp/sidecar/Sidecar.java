@@ -133,7 +133,7 @@ public final class Sidecar implements Service {
                 options.member(),
                 names::displayName,
                 (task, millis) -> scheduler.schedule(task, millis, TimeUnit.MILLISECONDS));
-        progress = new SnapshotEvents(instruments.events(), names, failures);
+        progress = new SnapshotEvents(instruments.events(), instruments.raft(), options.member(), names, failures);
         SessionNode sessionNode = new SessionNode(events, threads, this::node);
         try {
             snapshots = new StagingDirectory(environment.store.apply(directories));

@@ -47,6 +47,16 @@ public sealed interface InternalEvent {
     /** A snapshot transfer is in progress. Emitted at most once per second for each transfer. */
     record SnapshotProgressed(SnapshotProgress progress) implements InternalEvent {}
 
+    /** A valid MsgSnap has arrived as one message, without separate data. */
+    record SnapshotArrived(Envelope snapshot) implements InternalEvent {}
+
+    /**
+     * An inbound transfer of a snapshot with separate data has ended.
+     *
+     * @param failure the cause of the failure in human-readable form, or empty on success
+     */
+    record SnapshotReceived(SnapshotProgress last, Optional<String> failure) implements InternalEvent {}
+
     /**
      * The result of sending a MsgSnap, with or without separate data, is about to be reported to Raft.
      *

@@ -149,6 +149,13 @@ public final class PeerEvents {
         listeners.received(lane, type, messages, bytes);
     }
 
+    /** Emits the arrival of a valid message, if it is a MsgSnap. */
+    public void arrived(Envelope envelope) {
+        if (envelope.message().getType() == MessageType.MsgSnap) {
+            emit(new InternalEvent.SnapshotArrived(envelope));
+        }
+    }
+
     /** Emits the drop of an outbound message. */
     public void dropped(Lane lane, Envelope envelope, DropReason reason) {
         emit(new PeerEvent.Dropped(Direction.OUTBOUND, lane, envelope, reason, ""));

@@ -90,12 +90,18 @@ public final class SnapshotMeter {
         observer = onProgress;
     }
 
-    /** Ends the transfer. {@code total} includes the bytes of both the message and the data. */
-    public void end(boolean succeeded, long total) {
-        events.onEvent(finish(succeeded, total));
+    /**
+     * Ends an inbound transfer.
+     *
+     * @param failure the cause of the failure, or empty on success
+     * @param total the bytes of both the message and the data
+     */
+    public void end(Optional<String> failure, long total) {
+        events.onEvent(finish(failure.isEmpty(), total));
+        events.onEvent(new InternalEvent.SnapshotReceived(progress(), failure));
     }
 
-    /** Ends the transfer like {@link #end}, but returns the event for the caller to emit. */
+    /** Ends the transfer, and returns the event for the caller to emit. */
     public PeerEvent finish(boolean succeeded, long total) {
         withdraw();
         return new PeerEvent.SnapshotEnded(direction(), succeeded, total, clock.nanoTime() - startNanos);

@@ -193,9 +193,9 @@ class PeerSnapshotTest {
     @Test
     void shouldCountInboundSnapshots() {
         harness.peer.posts().countReceived(Envelope.of(SNAPSHOT));
-        harness.peer.stats().newSnapshotMeter(Direction.INBOUND, 0, 1, 1).end(true, 5000);
+        harness.peer.stats().newSnapshotMeter(Direction.INBOUND, 0, 1, 1).end(Optional.empty(), 5000);
         harness.peer.posts().countReceived(Envelope.of(SNAPSHOT));
-        harness.peer.stats().newSnapshotMeter(Direction.INBOUND, 0, 1, 1).end(false, 100);
+        harness.peer.stats().newSnapshotMeter(Direction.INBOUND, 0, 1, 1).end(Optional.of("disk full"), 100);
 
         assertThat(harness.peer.status().received()).isEqualTo(2);
         assertThat(harness.metrics.count("snapshotBytes", Direction.INBOUND)).isEqualTo(5000);

@@ -159,14 +159,14 @@ final class SnapshotServlet extends HttpServlet {
             body.reportTo(meter::add);
             delivery = store(post, snapshot, body, peer, request, senderGone);
         } catch (Throwable e) {
-            meter.end(false, body.bytes());
+            meter.end(Optional.of(Failures.brief(e)), body.bytes());
             throw e;
         }
         return delivery.whenComplete((done, failure) -> {
             if (failure != null) {
                 FatalErrors.report(Failures.cause(failure));
             }
-            meter.end(failure == null, body.bytes());
+            meter.end(Optional.ofNullable(failure).map(Failures::cause).map(Failures::brief), body.bytes());
         });
     }
 

@@ -424,7 +424,8 @@ class RelayDashboardIT {
 
         await().atMost(Chromium.TIMEOUT).until(() -> raft.backpressure().held() == 1);
         open(1280, ColorScheme.LIGHT);
-        assertThat(page.locator("#snapshots li")).hasText(new Pattern[] {Pattern.compile("member-a → member-c")});
+        assertThat(page.locator("#snapshots li"))
+                .hasText(new Pattern[] {Pattern.compile("member-a → member-cPhase 2 of 2, forwarding to member-c: ")});
 
         raft.backpressure().release();
         sent.toCompletableFuture().join();
@@ -432,5 +433,24 @@ class RelayDashboardIT {
         assertThat(page.locator(
                         "#events li", new Page.LocatorOptions().setHasText("Snapshot from member-a to member-c")))
                 .hasCount(1);
+    }
+
+    @Test
+    void shouldNameReceivingPhaseAndReasonWhenRelayedSnapshotFails() throws Exception {
+        showHealthyCluster();
+        JettyRaftTransport sender = members.get(Relays.A);
+        sender.setSnapshotRate(100_000);
+        Message snapshot =
+                heartbeatToC().toBuilder().setType(MessageType.MsgSnap).build();
+        sender.sendSnapshot(Envelope.of(snapshot), SnapshotSource.of(ByteString.copyFrom(new byte[20 << 20])));
+        assertThat(visible("#snapshots li")).containsText("Phase 1 of 2, receiving from member-a: ");
+        browser.screenshot("relay-1280-snapshot");
+
+        sender.close();
+
+        Pattern failure = Pattern.compile("failed while receiving from member-a: \\w+");
+        assertThat(visible("#snapshots li")).containsText(failure);
+        assertThat(visible("#events")).containsText(failure);
+        browser.screenshot("relay-1280-snapshot-failed");
     }
 }

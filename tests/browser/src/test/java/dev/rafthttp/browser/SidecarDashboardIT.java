@@ -374,7 +374,7 @@ class SidecarDashboardIT extends SidecarFixture {
         assertThat(row).containsText(Pattern.compile("remaining.*Retries: .*Last error: "));
         browser.screenshot("sidecar-1280-snapshot");
         limitSnapshots(0);
-        assertThat(row).containsText("20 MiB, finished");
+        assertThat(row).containsText("20 MiB, delivered");
     }
 
     @Test

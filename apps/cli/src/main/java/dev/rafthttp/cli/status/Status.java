@@ -36,6 +36,7 @@ record Status(
             List<String> unreachable,
             @Nullable List<String> withoutNode,
             List<Election> elections,
+            @Nullable List<Snapshot> snapshots,
             @Nullable Groups groups) {}
 
     record Quorum(int voters, int needed, int connected, int tolerates, boolean assumed) {}
@@ -50,6 +51,8 @@ record Status(
             @Nullable String winner,
             long term,
             long campaigns) {}
+
+    record Snapshot(String to, @Nullable String group, boolean catchingUp) {}
 
     record Groups(Map<String, Integer> states) {}
 

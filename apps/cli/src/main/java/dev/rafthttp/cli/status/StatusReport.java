@@ -184,6 +184,11 @@ final class StatusReport {
         if (id.equals(raft.leader())) {
             return "leader" + suffix;
         }
+        if (streamOf(raft.snapshots())
+                .anyMatch(each ->
+                        each.catchingUp() && each.group() == null && each.to().equals(id))) {
+            return "catching up";
+        }
         return isUnresponsive(id) ? "no response" : follower(id).isPresent() ? "follower" + suffix : "-";
     }
 

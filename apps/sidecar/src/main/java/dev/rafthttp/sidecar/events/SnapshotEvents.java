@@ -9,6 +9,7 @@ import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.member.SendFailures;
+import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.log.Log;
@@ -34,10 +35,14 @@ public final class SnapshotEvents implements TransportListener {
     private final RateLimitedLogger failureLog = new RateLimitedLogger(SnapshotEvents.class);
     private final MemberNames names;
     private final SendFailures failures;
+    private final MemberId member;
+    private final RaftObserver raft;
     private final EventLog.Buffer running;
     private final EventLog.Buffer ended;
 
-    public SnapshotEvents(EventLog log, MemberNames names, SendFailures failures) {
+    public SnapshotEvents(EventLog log, RaftObserver raft, MemberId member, MemberNames names, SendFailures failures) {
+        this.raft = raft;
+        this.member = member;
         this.names = names;
         this.failures = failures;
         running = log.newLatestOnlyBuffer();
@@ -134,6 +139,9 @@ public final class SnapshotEvents implements TransportListener {
         private final Envelope snapshot;
         private final MemberId peer;
 
+        /** Ends the listing in the status, which the transport continues. */
+        private final Runnable unlist;
+
         /**
          * The size of the snapshot data in bytes. Unlike the total that the transport reports, this excludes the size
          * of the MsgSnap itself.
@@ -144,12 +152,15 @@ public final class SnapshotEvents implements TransportListener {
 
         @GuardedBy("this") private boolean isDone;
 
+        @GuardedBy("this") private boolean isWithTransport;
+
         private Sending(Envelope snapshot, SnapshotProgress queued) {
             this.snapshot = snapshot;
             peer = snapshot.peer();
             id = SnapshotEvents.id(peer, queued);
             total = queued.totalBytes();
             last = queued;
+            unlist = raft.snapshotPending(member, peer, queued);
         }
 
         /** Publishes the progress that the transport reports. */
@@ -162,9 +173,11 @@ public final class SnapshotEvents implements TransportListener {
             }
         }
 
-        /** Sets the data size once the node has sent all data. */
+        /** Sets the data size once the node has sent all data, which is then passed to the transport. */
         public synchronized void setTotal(long dataBytes) {
             total = OptionalLong.of(dataBytes);
+            isWithTransport = true;
+            unlist.run();
         }
 
         /**
@@ -174,6 +187,10 @@ public final class SnapshotEvents implements TransportListener {
          */
         public synchronized void end(String error) {
             isDone = true;
+            if (!isWithTransport) {
+                raft.snapshotFailed(member, snapshot, error);
+                unlist.run();
+            }
             long group = snapshot.group();
             String what = "snapshot to peer " + names.displayName(peer) + MessageText.ofGroup(group);
             JsonObject data = counts(id, peer, last, total);

@@ -9,11 +9,13 @@ import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.events.EventPages;
 import dev.rafthttp.admin.member.NodeEvents;
 import dev.rafthttp.admin.member.SendFailures;
+import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.peers.MemberNames;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
@@ -24,8 +26,12 @@ class NodeEventRetentionTest {
     private final EventLog log = new EventLog();
     private final NodeEvents events =
             new NodeEvents(log, MemberId.parse("a"), MemberId::toString, (task, millis) -> {});
-    private final SnapshotEvents snapshots =
-            new SnapshotEvents(log, new MemberNames(Map.of()), new SendFailures(() -> 0));
+    private final SnapshotEvents snapshots = new SnapshotEvents(
+            log,
+            new RaftObserver(Optional.empty()),
+            MemberId.parse("a"),
+            new MemberNames(Map.of()),
+            new SendFailures(() -> 0));
     private final String begin = log.id(EventLog.Position.START);
 
     @Test

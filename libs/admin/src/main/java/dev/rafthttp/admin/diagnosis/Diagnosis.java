@@ -23,6 +23,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Derives the current problems from a status snapshot. Not thread-safe. */
@@ -72,6 +73,7 @@ public final class Diagnosis {
         CERTIFICATE_UNTRUSTED(false),
         CERTIFICATE_EXPIRING(false),
         TLS_RELOAD_FAILED(false),
+        CATCHING_UP(false),
         LAG(false),
         MISSING_PEER(false),
         MEMORY_PRESSURE(false),
@@ -179,6 +181,7 @@ public final class Diagnosis {
     public List<Problem> problems(RaftStatus raft, List<TransportStatus> transports) {
         checkLeader(raft);
         checkMembers(raft);
+        checkSnapshots(raft);
         checkLag(raft);
         transports.stream().findFirst().map(TransportStatus::memory).ifPresent(this::checkMemory);
         transports.forEach(transport -> transport.peers().forEach(peer -> checkLink(transport.member(), peer)));
@@ -205,7 +208,9 @@ public final class Diagnosis {
             add(Kind.NO_LEADER, "No leader for " + silence);
         } else if ((raft.state() == State.QUIET || raft.stale().isPresent())
                 && raft.withoutNode().isEmpty()
-                && raft.groups().isEmpty()) {
+                && raft.groups().isEmpty()
+                && raft.snapshots().stream()
+                        .noneMatch(each -> each.catchingUp() && each.side().equals("receiving"))) {
             // Only Raft libraries for many groups quiesce idle ones.
             add(Kind.LEADER_SILENT, "No message from a leader for " + silence);
         }
@@ -246,6 +251,24 @@ public final class Diagnosis {
         }
     }
 
+    private void checkSnapshots(RaftStatus raft) {
+        raft.snapshots().stream()
+                .filter(each -> each.catchingUp() && !unavailable.contains(each.to()))
+                .collect(Collectors.groupingBy(
+                        RaftStatus.Snapshot::to, Collectors.mapping(RaftStatus.Snapshot::group, Collectors.toSet())))
+                .forEach((member, groups) -> add(
+                        Kind.CATCHING_UP,
+                        name(member),
+                        "Member " + name(member) + " is catching up from "
+                                + (groups.size() > 1
+                                        ? "snapshots of " + groups.size() + " groups"
+                                        : "a snapshot"
+                                                + groups.iterator()
+                                                        .next()
+                                                        .map(group -> " of group " + group)
+                                                        .orElse(""))));
+    }
+
     /** Reports only the worst lag, because one slow member can lag in thousands of groups. */
     private void checkLag(RaftStatus raft) {
         Stream<RaftStatus.Lag> single = raft.followers().stream()
@@ -256,7 +279,7 @@ public final class Diagnosis {
                         follower.lagEntries().orElse(0L),
                         follower.lagSeconds().orElse(0.0)));
         Stream.concat(single, raft.groups().stream().flatMap(groups -> groups.mostLag().stream()))
-                .filter(lag -> lag.lagSeconds() >= MAX_LAG_SECONDS)
+                .filter(lag -> lag.lagSeconds() >= MAX_LAG_SECONDS && !raft.isCatchingUp(lag.member(), lag.group()))
                 .max(Comparator.comparingDouble(RaftStatus.Lag::lagSeconds))
                 .ifPresent(lag -> add(
                         Kind.LAG,

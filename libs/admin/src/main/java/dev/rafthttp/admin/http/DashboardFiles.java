@@ -43,6 +43,7 @@ final class DashboardFiles extends Handler.Wrapper {
             script("model.js"),
             script("picture.js"),
             script("raft.js"),
+            script("snapshots.js"),
             script("table.js"),
             script("tap.js"),
             script("words.js"),

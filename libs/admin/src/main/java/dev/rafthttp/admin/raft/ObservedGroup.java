@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -101,6 +102,9 @@ final class ObservedGroup {
 
     @GuardedBy("this") private long newerCommitAt;
 
+    /** The latest snapshot for each member that has not acknowledged a later entry since. Usually empty. */
+    @GuardedBy("this") private List<ObservedSnapshot> snapshots = List.of();
+
     /** The election in progress, or null. */
     @GuardedBy("this") private @Nullable ObservedElection election;
 
@@ -166,7 +170,7 @@ final class ObservedGroup {
         return message.getTerm() > 0
                 && (message.getCommit() | message.getIndex()) >= 0
                 && switch (message.getType()) {
-                    case MsgApp, MsgHeartbeat, MsgAppResp, MsgHeartbeatResp -> true;
+                    case MsgApp, MsgHeartbeat, MsgAppResp, MsgHeartbeatResp, MsgSnap -> true;
                     case MsgVote, MsgPreVote, MsgVoteResp, MsgPreVoteResp -> true;
                     default -> false;
                 };
@@ -179,10 +183,50 @@ final class ObservedGroup {
         switch (message.getType()) {
             case MsgApp, MsgHeartbeat -> fromLeader(from, to, message, now);
             case MsgAppResp, MsgHeartbeatResp -> fromFollower(from, to, message, now);
+            case MsgSnap -> {
+                // WIRE: MicroRaft's followers send chunks too, so a snapshot can confirm a leader, but not reveal one.
+                if (isLeader(from) && message.getTerm() == leaderTerm) {
+                    fromLeader(from, to, message, now);
+                }
+            }
             case MsgVote, MsgPreVote -> fromCandidate(from, message, now);
             case MsgVoteResp -> steppedDown |= message.getTerm() > leaderTerm && isLeader(from);
             default -> {
                 // Pre-vote responses do not change the term.
+            }
+        }
+    }
+
+    /** Follows a snapshot of this group until its receiver acknowledges a later entry, or receives another one. */
+    synchronized void receiving(ObservedSnapshot snapshot, long now) {
+        seenAt = now;
+        MemberId member = snapshot.key().to();
+        if (!snapshots.contains(snapshot)) {
+            snapshots = Stream.concat(
+                            Stream.of(snapshot),
+                            snapshots.stream().filter(other -> !other.key().to().equals(member)))
+                    .limit(MAX_MEMBERS)
+                    .toList();
+        }
+        if (election != null && candidate == member.value() && electionTerm == 0 && snapshot.isCatchingUp(now)) {
+            // A member that is this far behind cannot win, and asked for pre-votes only because it had not heard yet.
+            abandonElection();
+        }
+    }
+
+    @GuardedBy("this") private boolean isCatchingUp(long member, long now) {
+        return snapshots.stream().anyMatch(each -> each.key().to().value() == member && each.isCatchingUp(now));
+    }
+
+    @GuardedBy("this") private void acknowledged(long member, long index) {
+        // An iterator would be allocated for every response.
+        for (int i = 0; i < snapshots.size(); i++) {
+            ObservedSnapshot snapshot = snapshots.get(i);
+            if (snapshot.key().to().value() == member && snapshot.acknowledge(index)) {
+                snapshots = snapshots.stream()
+                        .filter(other -> !other.equals(snapshot))
+                        .toList();
+                return;
             }
         }
     }
@@ -351,6 +395,9 @@ final class ObservedGroup {
             retainFollowers(NO_FOLLOWERS);
         }
         steppedDown |= message.getTerm() > leaderTerm && isLeader(from);
+        if (message.getType() == MessageType.MsgAppResp && !message.getReject()) {
+            acknowledged(from, message.getIndex());
+        }
         Progress follower = follower(from);
         if (follower == null || message.getTerm() != leaderTerm || !isLeader(to)) {
             return;
@@ -368,7 +415,8 @@ final class ObservedGroup {
     }
 
     @GuardedBy("this") private void fromCandidate(long from, Message message, long now) {
-        if (message.getTerm() <= leaderTerm) {
+        if (message.getTerm() <= leaderTerm
+                || (message.getType() == MessageType.MsgPreVote && isCatchingUp(from, now))) {
             return;
         }
         ObservedElection current = election == null ? beginElection(now) : election;
@@ -384,9 +432,16 @@ final class ObservedGroup {
         }
     }
 
-    synchronized View view(Links.View links, long now) {
+    /** @param self the local member, if any */
+    synchronized View view(Links.View links, Optional<MemberId> self, long now) {
         discardOutdated(links.epoch(), now);
         State state = state(links, now);
+        if (state == State.LEADERLESS
+                && self.isPresent()
+                && isCatchingUp(self.get().value(), now)) {
+            // A leader need not send anything else to a member that is receiving a snapshot.
+            state = State.UNKNOWN;
+        }
         boolean isStale = isKnown && (state == State.UNKNOWN || !isLeaderConfirmed || now - leaderSeenAt > STALE);
         double silentSeconds = RaftStatus.seconds(Math.max(0, now - leaderSeenAt));
         if (state == State.UNKNOWN) {
@@ -395,11 +450,13 @@ final class ObservedGroup {
         }
         List<Follower> shown = new ArrayList<>(followers.length);
         for (Progress follower : followers) {
-            boolean isAddressed = leaderSeenAt - follower.addressedAt() < STALE;
+            boolean isCatchingUp = isCatchingUp(follower.member().value(), now);
+            boolean isAddressed = isCatchingUp || leaderSeenAt - follower.addressedAt() < STALE;
             // In groups other than 0, a replica can be removed without a change in the cluster membership.
             boolean hasLeft = !links.members().contains(follower.member()) || (id != 0 && (!isAddressed || isStale));
             if (follower.isVisible() && !hasLeft) {
-                shown.add(follower.status(commit, isAddressed && links.isReachable(follower.member()), now));
+                shown.add(follower.status(
+                        commit, isAddressed && links.isReachable(follower.member()), isCatchingUp, now));
             }
         }
         shown.sort(Comparator.comparing(Follower::member));

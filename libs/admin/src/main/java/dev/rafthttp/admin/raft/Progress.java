@@ -128,9 +128,10 @@ final class Progress {
         System.arraycopy(markTimes, at + 1, markTimes, at, marks - at);
     }
 
-    RaftStatus.Follower status(long commit, boolean isReachable, long now) {
-        boolean responding =
-                isReachable && (awaitingResponseSince == NONE || now - awaitingResponseSince < RESPONSE_TIMEOUT);
+    /** @param isCatchingUp whether the follower is accepting snapshot data, which counts as a response */
+    RaftStatus.Follower status(long commit, boolean isReachable, boolean isCatchingUp, long now) {
+        boolean responding = isReachable
+                && (isCatchingUp || awaitingResponseSince == NONE || now - awaitingResponseSince < RESPONSE_TIMEOUT);
         if (match == NONE) {
             return new RaftStatus.Follower(member, responding, Optional.empty(), Optional.empty(), Optional.empty());
         }

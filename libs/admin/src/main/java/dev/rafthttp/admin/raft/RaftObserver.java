@@ -1,6 +1,8 @@
 package dev.rafthttp.admin.raft;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.admin.raft.RaftStatus.Follower;
 import dev.rafthttp.admin.raft.RaftStatus.Lag;
 import dev.rafthttp.admin.raft.RaftStatus.Leaderless;
@@ -21,13 +23,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Infers Raft state from messages and link events (docs/adr/0013). The observer is passive and never affects delivery.
  *
  * <p>Thread-safe. Time-dependent state is computed on demand, without a background thread. {@link #observe} locks one
- * group and does not allocate for heartbeats or appends. The lock order is table, group, then one of links, timeline or
- * election.
+ * group and does not allocate for heartbeats or appends. The lock order is table, group, then one of links, timeline,
+ * election or snapshot.
  */
 public final class RaftObserver {
 
@@ -47,6 +50,7 @@ public final class RaftObserver {
     private final LongSupplier clock;
     private final Links links;
     private final Timeline timeline;
+    private final Snapshots snapshots;
     private final ObservedGroup single;
     private final GroupTable groups = new GroupTable();
     private final Semaphore followerQuota = new Semaphore(GroupTable.MAX_FOLLOWERS);
@@ -66,6 +70,7 @@ public final class RaftObserver {
         clock = () -> nanoTime.getAsLong() - start;
         links = new Links(self, clock);
         timeline = new Timeline();
+        snapshots = new Snapshots(clock, this::onSnapshot);
         // Group 0 has its own quota, so that other groups cannot displace its followers.
         single = new ObservedGroup(0, timeline, new Semaphore(ObservedGroup.MAX_MEMBERS), 0);
     }
@@ -86,10 +91,7 @@ public final class RaftObserver {
             hasInterpreted = true;
         }
         long now = clock.getAsLong();
-        ObservedGroup observed = group == 0 ? single : groups.find(group);
-        if (observed == null && !groups.isFull()) {
-            observed = groups.add(new ObservedGroup(group, timeline, followerQuota, now));
-        }
+        ObservedGroup observed = groupOf(group, now);
         if (observed == null) {
             untracked.increment();
         } else {
@@ -97,9 +99,35 @@ public final class RaftObserver {
         }
     }
 
+    /** Returns a group, which is added if necessary, or null if the table is full. */
+    private @Nullable ObservedGroup groupOf(long id, long now) {
+        ObservedGroup known = id == 0 ? single : groups.find(id);
+        return known != null || groups.isFull()
+                ? known
+                : groups.add(new ObservedGroup(id, timeline, followerQuota, now));
+    }
+
+    private void onSnapshot(ObservedSnapshot snapshot) {
+        long now = clock.getAsLong();
+        ObservedGroup group = groupOf(snapshot.key().group(), now);
+        if (group != null) {
+            group.receiving(snapshot, now);
+        }
+    }
+
+    /** Lists a snapshot that has yet to reach the sender's transport, until the returned action is run. */
+    public Runnable snapshotPending(MemberId from, MemberId to, SnapshotProgress transfer) {
+        return snapshots.prepare(from, to, transfer);
+    }
+
+    /** Records the failure of a snapshot that has not reached the sender's transport. */
+    public void snapshotFailed(MemberId from, Envelope snapshot, String error) {
+        snapshots.failed(from, snapshot, error);
+    }
+
     /** Returns the listener for a member's transport. The observer learns the members from the transport's peers. */
     public TransportListener linksOf(MemberId member) {
-        return peer -> links.listener(member, peer);
+        return peer -> snapshots.listener(member, peer, links.listener(member, peer));
     }
 
     /** Records a request from a member. The request proves that the member is running, even if it has no link. */
@@ -170,6 +198,7 @@ public final class RaftObserver {
                 List.copyOf(members.withoutNode()),
                 timeline.status(),
                 links.outages(),
+                snapshots.status(),
                 all.size() > 1 ? Optional.of(summary(all, members)) : Optional.empty());
     }
 
@@ -182,7 +211,7 @@ public final class RaftObserver {
         boolean isAlone = members.members().size() <= 1
                 && knownVoters.map(voters -> voters.size() <= 1).orElse(true);
         all.add(0, isAlone ? new ObservedGroup(single.id(), timeline, followerQuota, now) : single);
-        return all.stream().map(group -> group.view(members, now)).toList();
+        return all.stream().map(group -> group.view(members, self, now)).toList();
     }
 
     private Optional<RaftStatus.Quorum> quorum(ObservedGroup.View group, Links.View members) {

@@ -21,6 +21,7 @@ import java.util.Optional;
  * @param withoutNode the members whose local sidecar has no node
  * @param elections the elections in all groups, newest first
  * @param outages the member outages, newest first
+ * @param snapshots the snapshots in progress, and then the latest that have ended
  * @param groups the group summary, or empty if only group 0 is known
  */
 public record RaftStatus(
@@ -40,6 +41,7 @@ public record RaftStatus(
         List<MemberId> withoutNode,
         List<Election> elections,
         List<Outage> outages,
+        List<Snapshot> snapshots,
         Optional<Groups> groups) {
 
     /** The leadership state of a group. */
@@ -129,6 +131,37 @@ public record RaftStatus(
             Optional<String> reason) {}
 
     /**
+     * All transfers of one group, term and index to one member. See docs/sidecar-api.yaml for the states.
+     *
+     * @param side {@code sending} or {@code receiving}: the end that the state and the counts describe
+     * @param catchingUp whether data is arriving, and the member has not yet acknowledged a later entry
+     * @param ended when data last moved, or the last transfer failed; empty while the snapshot is in progress
+     * @param transfers the number of uploads and messages that were delivered
+     * @param error the cause of the last failure
+     * @param lastError the cause of the last retry
+     */
+    public record Snapshot(
+            MemberId to,
+            List<MemberId> from,
+            Optional<String> group,
+            String term,
+            String index,
+            String side,
+            String state,
+            boolean catchingUp,
+            Instant started,
+            Optional<Instant> ended,
+            long bytes,
+            Optional<Long> totalBytes,
+            long bytesPerSecond,
+            Optional<Double> remainingSeconds,
+            long transfers,
+            long failures,
+            Optional<String> error,
+            Map<String, Integer> retries,
+            Optional<String> lastError) {}
+
+    /**
      * A summary of all groups.
      *
      * @param count the number of groups active in the last five minutes, excluding group 0
@@ -150,6 +183,14 @@ public record RaftStatus(
 
     /** A lagging follower in a group. */
     public record Lag(String group, MemberId member, long lagEntries, double lagSeconds) {}
+
+    /** Returns whether a member is receiving a snapshot of a group, whose ID is in decimal. */
+    public boolean isCatchingUp(MemberId member, String group) {
+        return snapshots.stream()
+                .anyMatch(each -> each.catchingUp()
+                        && each.to().equals(member)
+                        && each.group().orElse("0").equals(group));
+    }
 
     /** Converts nanoseconds to seconds, rounded to the millisecond. */
     static double seconds(long nanos) {

@@ -8,9 +8,10 @@ import { showLinks } from "./links.js";
 import { History, WINDOW_SECONDS, bytesOf, clusterOf } from "./model.js";
 import { draw } from "./picture.js";
 import { showRaft } from "./raft.js";
+import { showSnapshots } from "./snapshots.js";
 import { showTable, stated, text } from "./table.js";
 import { tap } from "./tap.js";
-import { bytes, count, duration, hasEnded, perSecond, plural, progress, rate, reasons, saved, time } from "./words.js";
+import { bytes, count, duration, perSecond, plural, rate, reasons, saved, time } from "./words.js";
 
 const STATUS_MILLIS = 1000;
 const SAMPLE_MILLIS = 5000;
@@ -18,11 +19,7 @@ const SAMPLE_MILLIS = 5000;
 /** An event ID that belongs to no server run. Resuming from this ID makes the server replay all retained events. */
 const ALL_EVENTS = "0000000000000000-0-0";
 
-/** Maximum number of snapshots to list. A recovering member may need snapshots for thousands of groups. */
-const MAX_SNAPSHOT_ROWS = 12;
-
 const history = new History();
-const snapshots = new Map();
 let status;
 let cluster;
 let seen = ALL_EVENTS;
@@ -259,70 +256,6 @@ function showLink() {
   }
 }
 
-/**
- * Returns the rows of the snapshot table: active transfers first, then queued transfers, then transfers that were
- * reported only by events.
- */
-function snapshotRows() {
-  const inFlight = cluster.links.flatMap((link) =>
-    link.snapshots.map((each, i) => {
-      const [here, peer] = [cluster.nameOf(link.from), cluster.nameOf(link.to)];
-      const isSent = each.direction === "to";
-      const ends = isSent ? `${here} → ${peer}` : `${peer} → ${here}`;
-      const id = [link.to, each.group, each.term, each.index].filter(Boolean).join("-");
-      return {
-        ...each,
-        id: isSent && id,
-        isSent,
-        transfer: [...(isSent ? [link.from, link.to] : [link.to, link.from]), each.group, each.term, each.index].join(),
-        key: `${link.key} ${i}`,
-        way: cluster.self ? `${isSent ? "To" : "From"} ${peer}` : ends,
-      };
-    }),
-  );
-  // A relay or test cluster sees both ends of a transfer.
-  const sent = new Set(inFlight.filter(({ isSent }) => isSent).map(({ transfer }) => transfer));
-  const distinct = inFlight.filter(({ isSent, transfer }) => isSent || !sent.has(transfer));
-  distinct.sort((a, b) => (a.state === "queued") - (b.state === "queued"));
-  const ids = new Set(distinct.map(({ id }) => id));
-  const others = [...snapshots.values()].reverse().filter(({ id }) => !ids.has(id));
-  return [...distinct, ...others.map((each) => ({ ...each, key: each.id, way: `To ${cluster.nameOf(each.peer)}` }))];
-}
-
-function showSnapshots() {
-  const rows = snapshotRows();
-  $("snapshots").hidden = rows.length === 0;
-  write(
-    $("snapshots-title"),
-    rows.length > MAX_SNAPSHOT_ROWS ? `Snapshots: ${MAX_SNAPSHOT_ROWS} of ${rows.length}` : "Snapshots",
-  );
-  const make = () => element("li", {}, element("span"), element("progress"), element("b"), element("small"));
-  children(
-    $("snapshots").querySelector("ul"),
-    rows.slice(0, MAX_SNAPSHOT_ROWS),
-    (each) => each.key,
-    make,
-    (row, each) => {
-      const [name, bar, words, retries] = row.children;
-      const way = each.group ? `${each.way}, group ${each.group}` : each.way;
-      write(name, way);
-      mark(bar, "aria-label", `Snapshot: ${way}`);
-      if (each.state === "finished") {
-        bar.max = bar.value = 1;
-      } else if (each.totalBytes) {
-        bar.max = each.totalBytes;
-        bar.value = each.bytes;
-      }
-      mark(row, "data-state", { failed: "bad", finished: "good", resuming: "warn" }[each.state] ?? "");
-      write(words, cluster.plain(progress(each)));
-      write(
-        retries,
-        each.lastError ? `Retries: ${reasons(each.retries)}. Last error: ${cluster.plain(each.lastError)}` : "",
-      );
-    },
-  );
-}
-
 function show() {
   if (!$("ask").hidden || (!status && !interruption)) {
     return;
@@ -348,7 +281,7 @@ function show() {
   showLinks($("links"), cluster, history, selected());
   showRaftCharts();
   showLink();
-  showSnapshots();
+  showSnapshots($("snapshots"), cluster);
   showEvents($("events").querySelector("ol"), cluster);
 }
 
@@ -379,19 +312,12 @@ function onEvent(kind, data, id) {
   if (kind === "run" && data.run !== runOfEvents) {
     runOfEvents = data.run;
     forgetEvents();
-    snapshots.clear();
   }
-  if (kind === "run" || kind === "snapshot-receiving") {
-    return;
+  // These describe single transfers, of which there may be hundreds. The status combines them into snapshots.
+  if (!kind.startsWith("snapshot-")) {
+    addEvent(kind, data, id, cluster.now);
+    statuses.now();
   }
-  if (kind === "snapshot-progress") {
-    snapshots.delete(data.id);
-    snapshots.set(data.id, data);
-    if (!hasEnded(data)) {
-      return;
-    }
-  }
-  addEvent(kind, data, id, cluster.now);
 }
 
 /** Runs a task periodically, or immediately on request. */
@@ -426,12 +352,8 @@ const statuses = new Poller();
 /** Reads the events. A failure does not make the status stale, because the server limits only the event readers. */
 async function readEvents(signal) {
   const onOpen = () => (eventsInterruption = "");
-  const onData = (...event) => {
-    onEvent(...event);
-    statuses.now();
-  };
   while (!signal.aborted) {
-    const why = await events(seen, signal, onOpen, onData).then(() => "Disconnected", failure);
+    const why = await events(seen, signal, onOpen, onEvent).then(() => "Disconnected", failure);
     if (!signal.aborted) {
       eventsInterruption = why;
       statuses.now();

@@ -1,12 +1,13 @@
 // The event timeline. Each outage or repeated event is collapsed into a single line.
 
 import { children, element, mark, write } from "./dom.js";
+import { snapshotLines } from "./snapshots.js";
 import { count, list, sentence, span, time } from "./words.js";
 
 const MAX_EVENTS = 200;
 
-/** Event kinds that are hidden because the outages in the status response already cover them. */
-const OUTAGE_EVENTS = new Set(["peer-active", "peer-inactive", "unreachable", "lane-attached"]);
+/** Event kinds that are hidden, mostly because the outages in the status response already cover them. */
+const HIDDEN = new Set(["run", "peer-active", "peer-inactive", "unreachable", "lane-attached"]);
 
 /** Time allowed for a member's streams to open or close after the member starts or stops. */
 const MARGIN_MILLIS = 6000;
@@ -29,7 +30,7 @@ export function forgetEvents() {
 /** @param now the server's time, for an event that has none */
 export function addEvent(kind, data, id, now) {
   // Skip "peer unreachable" rejections, which a relay emits for every stream request during an outage.
-  if (!OUTAGE_EVENTS.has(kind) && !(kind === "request-rejected" && data.reason === "peer unreachable")) {
+  if (!HIDDEN.has(kind) && !(kind === "request-rejected" && data.reason === "peer unreachable")) {
     recent.unshift({
       key: (SUBJECTS[kind]?.(data) ?? [kind, id]).join(),
       kind,
@@ -47,18 +48,6 @@ function isPartOf({ kind, data, at }, { member, started, ended, removed }) {
     (kind === "member-removed" && removed);
   const isDuring = at >= Date.parse(started) - MARGIN_MILLIS && (!ended || at <= Date.parse(ended) + MARGIN_MILLIS);
   return isSymptom && isDuring && [data.from, data.to, data.frontend, data.member].includes(member);
-}
-
-/** Returns whether an event is about the receiving half of a relayed snapshot whose sending half is also listed. */
-function isReceivingHalf({ kind, data, at }) {
-  const isSendingHalf = (other) =>
-    other.kind === kind &&
-    other.data.direction === "to" &&
-    other.data.from === data.from &&
-    other.data.to === data.to &&
-    Math.abs(other.at - at) < MARGIN_MILLIS;
-  // The relay accepts a snapshot only once it has forwarded it.
-  return kind === "snapshot-ended" && data.direction === "from" && (data.succeeded || recent.some(isSendingHalf));
 }
 
 function outageWords({ member, from, ended, removed, interruptions, reason }, seconds, name) {
@@ -109,7 +98,7 @@ function isMirror(outage, all) {
 export function showEvents(parent, cluster) {
   const { raft, nameOf, plain } = cluster;
   const { outages } = raft;
-  const isRedundant = (event) => isReceivingHalf(event) || outages.some((outage) => isPartOf(event, outage));
+  const isRedundant = (event) =>  outages.some((outage) => isPartOf(event, outage));
   const newest = new Map();
   for (const event of recent.filter((each) => !isRedundant(each))) {
     if (!newest.has(event.key)) {
@@ -119,6 +108,7 @@ export function showEvents(parent, cluster) {
   }
   const lines = [
     ...outages.filter((each) => !isMirror(each, outages)).map((each) => outageLine(each, cluster)),
+    ...snapshotLines(cluster),
     ...newest.values(),
   ];
   lines.sort((a, b) => Boolean(b.isOpen) - Boolean(a.isOpen) || b.at - a.at);

@@ -86,7 +86,6 @@ function link(from, peer, traffic) {
     dialect: peer.dialect,
     activeSince: peer.activeSince ? new Date(peer.activeSince) : null,
     lanes: byName,
-    snapshots: peer.snapshots,
     detached: STREAMS.filter((lane) => !peer.lanes[lane].attached),
     received: peer.received,
     sent: sum(lanes.map((lane) => lane.sent)),
@@ -150,6 +149,8 @@ export function clusterOf(status, isCurrent) {
   cluster.raft = { ...status.raft, stale: status.raft.stale || !isCurrent };
   cluster.problems = status.problems.map((each) => ({ ...each, message: withLocalTimes(each.message) }));
   cluster.dropped = status.dropped;
+  cluster.isCatchingUp = (id) =>
+    isCurrent && status.raft.snapshots.some((each) => each.catchingUp && each.to === id && !each.group);
   cluster.nameOf = (id) => cluster.names.get(id) || status.names?.[id] || id;
   // Replace member IDs with names only if they have at least eight hex digits. Shorter matches could be ordinary words
   // or numbers.

@@ -12,7 +12,10 @@ function showFact(id, state, value, remark) {
   write($(id).querySelector("small"), remark);
 }
 
-function leaderFact({ raft, nameOf }, staleness) {
+function leaderFact({ raft, nameOf, self, isCatchingUp }, staleness) {
+  if (!raft.leader && isCatchingUp(self)) {
+    return ["", "unknown", "while catching up"];
+  }
   if (!raft.leader) {
     const was = raft.lastLeader ? `was ${nameOf(raft.lastLeader)}` : "";
     return raft.state === "leaderless" ? ["bad", "none", was] : ["warn", "unknown", was];
@@ -55,9 +58,12 @@ function showFacts(cluster) {
   showFact("quorum", ...quorumFact(raft, staleness));
 }
 
-function followerState({ responding, match, lagSeconds }, isStale) {
+function followerState({ responding, match, lagSeconds }, isStale, isCatchingUp) {
   if (!responding) {
     return ["bad", "no response"];
+  }
+  if (isCatchingUp) {
+    return ["warn", "catching up"];
   }
   if (isStale) {
     return ["", "unknown"];
@@ -68,12 +74,12 @@ function followerState({ responding, match, lagSeconds }, isStale) {
   return lagSeconds >= 1 ? ["warn", "behind"] : ["good", "up to date"];
 }
 
-function showFollowers({ raft, nameOf }) {
+function showFollowers({ raft, nameOf, isCatchingUp }) {
   $("followers").hidden = !raft.leader || raft.followers.length === 0;
   const lag = (value, format) => known(raft.stale ? undefined : value, format);
   const columns = [
     { title: "Member", show: text((each) => nameOf(each.member)) },
-    { title: "State", show: stated((each) => followerState(each, raft.stale)) },
+    { title: "State", show: stated((each) => followerState(each, raft.stale, isCatchingUp(each.member))) },
     { title: "Match index", show: text((each) => known(each.match, count)), isNumber: true, isHidden: narrow.matches },
     { title: "Lag (entries)", show: text((each) => lag(each.lagEntries, count)), isNumber: true },
     { title: "Lag (time)", show: text((each) => lag(each.lagSeconds, span)), isNumber: true },

@@ -111,23 +111,9 @@ export function reasons(counts) {
     .join(", ");
 }
 
-export function hasEnded(snapshot) {
-  return snapshot.state === "finished" || snapshot.state === "failed";
-}
-
-/** Formats a snapshot's progress and remaining time. */
-export function progress(snapshot) {
-  const { state, totalBytes, remainingSeconds, error } = snapshot;
-  const parts = [bytes(snapshot.bytes) + (totalBytes && !hasEnded(snapshot) ? ` of ${bytes(totalBytes)}` : "")];
-  if (state !== "transferring") {
-    parts.push(error ? `${state}: ${error}` : state);
-  } else {
-    parts.push(`${bytes(snapshot.bytesPerSecond)}/s`);
-    if (remainingSeconds !== undefined) {
-      parts.push(`${roughly(Math.ceil(remainingSeconds))} remaining`);
-    }
-  }
-  return parts.join(", ");
+/** Formats an estimate of the remaining time. */
+export function remaining(seconds) {
+  return `${roughly(Math.ceil(seconds))} remaining`;
 }
 
 const SENTENCES = {
@@ -136,18 +122,10 @@ const SENTENCES = {
     "warn",
     `${count(e.messages)} × ${e.type} from ${name(e.from)} to ${name(e.to)} dropped: ${e.reason}`,
   ],
-  "snapshot-progress": (e, name) => {
-    const what = `Snapshot to ${name(e.peer)}: ${bytes(e.bytes)}`;
-    return e.state === "failed" ? ["bad", `${what}, failed: ${e.error}`] : ["good", `${what}, ${e.state}`];
-  },
   draining: (e) => ["warn", `Shutting down within ${e.graceSeconds} s`],
   "member-removed": (e, name) => ["bad", `${name(e.member)} was removed: ${e.reason}`],
   "member-added": (e) => ["", `${e.name} was added`],
   "member-updated": (e) => ["", `${e.name} was updated`],
-  "snapshot-ended": (e, name) => [
-    e.succeeded ? "good" : "bad",
-    `Snapshot from ${name(e.from)} to ${name(e.to)} ${e.succeeded ? "completed" : "failed"} after ${bytes(e.bytes)}`,
-  ],
   "lane-detached": (e, name) => [
     "warn",
     `The ${e.lane} stream from ${name(e.from)} to ${name(e.to)} disconnected${e.reason ? `: ${e.reason}` : ""}`,

@@ -48,7 +48,7 @@ class RaftObserverTest extends ObserverFixture {
 
         assertThat(Documents.line(Documents.object(observer.status())))
                 .endsWith(",\"state\":\"unknown\",\"uninterpreted\":2,\"followers\":[],\"unreachable\":[],"
-                        + "\"withoutNode\":[],\"elections\":[],\"outages\":[]}");
+                        + "\"withoutNode\":[],\"elections\":[],\"outages\":[],\"snapshots\":[]}");
     }
 
     @Test

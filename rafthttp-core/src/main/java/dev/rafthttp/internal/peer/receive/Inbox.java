@@ -89,6 +89,7 @@ public final class Inbox {
             return null;
         }
         environment.listeners().observeReceived(envelope);
+        events.arrived(envelope);
         NodeQueues current = queues;
         if (current == null || !current.attachment.equals(attachment)) {
             current = openQueues(attachment);

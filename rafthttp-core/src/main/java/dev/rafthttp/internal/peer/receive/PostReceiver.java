@@ -95,6 +95,7 @@ public final class PostReceiver {
         Envelope envelope = new Envelope(peer, Envelope.NO_GROUP, m);
         RaftNode node = requireNode(attachment, envelope);
         countReceived(envelope);
+        events.arrived(envelope);
         // Keep no reference to the message, which the node may free before its stage completes.
         MessageType type = m.getType();
         try {

@@ -515,7 +515,9 @@ final class InboundUpload {
 
     private void publishResult() {
         lastRequestNanos = environment.scheduler().nanoTime();
-        meter.end(result == Status.DONE, writer.receivedBytes());
+        meter.end(
+                result instanceof Rejected rejected ? Optional.of(rejected.reason()) : Optional.empty(),
+                writer.receivedBytes());
         if (held != null && held.sharesFailure) {
             respondToHeld(result);
         }
