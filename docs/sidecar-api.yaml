@@ -1039,6 +1039,10 @@ components:
           description: The number of disconnects in quick succession.
           $ref: "#/components/schemas/Count"
         reason:
+          description: The first cause.
+          type: string
+        laterReason:
+          description: The latest other cause that has lasted for 3 s.
           type: string
     RaftSnapshot:
       description: All transfers of one group, term and index to one member. A transfer is an upload or a message.

@@ -14,6 +14,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.api.Instruments;
+import dev.rafthttp.admin.fixture.EventReader;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.nemesis.FaultTesting;
 import dev.rafthttp.nemesis.faults.FaultAction;
@@ -29,6 +30,7 @@ import dev.rafthttp.testkit.RawConnection;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.URI;
+import java.net.http.HttpClient;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -452,5 +454,37 @@ class RelayDashboardIT {
         assertThat(visible("#snapshots li")).containsText(failure);
         assertThat(visible("#events")).containsText(failure);
         browser.screenshot("relay-1280-snapshot-failed");
+    }
+
+    @Test
+    void shouldFoldRejectionsOfRestartIntoOutageThatKeepsItsCause() throws Exception {
+        showHealthyCluster();
+        URI target = members.get(Relays.C).urls().get(0);
+        members.get(Relays.C).close();
+        repeatUntil(
+                "#events",
+                "member-c has been unreachable .*Connection refused",
+                () -> members.get(Relays.A).send(heartbeatToC()));
+        EventReader events =
+                EventReader.open(HttpClient.newHttpClient(), options.api().listen(), "");
+
+        // Like etcd, the new process listens before it knows its peers.
+        JettyRaftTransport restarted = JettyRaftTransport.builder(Relays.C, Relays.CLUSTER)
+                .advertisedUrls(List.of(frontends.get(Relays.C)))
+                .peerDialect(Dialect.ETCD)
+                .remotePolicy((remote, urls) -> false)
+                .listen(target.getHost(), target.getPort())
+                .build(raft);
+        members.put(Relays.C, restarted);
+        restarted.start();
+        try (events) {
+            events.await("request-rejected", "\"frontend\":\"c\"", "\"status\":404");
+        }
+        List.of(Relays.A, Relays.B).forEach(peer -> restarted.addPeer(peer, List.of(frontends.get(peer))));
+
+        assertThat(visible("#events"))
+                .containsText(Pattern.compile("member-c is reachable again.*: Connection refused"));
+        assertThat(visible("#events")).not().containsText("rejected");
+        browser.screenshot("relay-1280-restarted");
     }
 }

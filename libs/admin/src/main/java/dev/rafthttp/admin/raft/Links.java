@@ -14,6 +14,7 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -171,7 +172,7 @@ final class Links {
             }
         });
         self.filter(withoutNode::contains)
-                .ifPresent(member -> losses.put(member, new Outages.Loss(List.of(), true, hasHadNode, null)));
+                .ifPresent(member -> losses.put(member, new Outages.Loss(List.of(), true, hasHadNode, null, false)));
         Set<MemberId> linked = links.stream().map(link -> link.to).collect(Collectors.toCollection(TreeSet::new));
         self.ifPresent(linked::add);
         outages.update(losses, linked, unreachable, now);
@@ -194,12 +195,13 @@ final class Links {
 
     private static Outages.Loss loss(List<Link> down, boolean isTotal) {
         Link representative =
-                down.stream().filter(link -> link.hasFailedDial).findFirst().orElse(down.get(0));
+                down.stream().filter(link -> link.isDialFailure).findFirst().orElse(down.get(0));
         return new Outages.Loss(
                 down.stream().map(link -> link.from).toList(),
                 isTotal,
                 down.stream().anyMatch(link -> link.hasBeenUp),
-                representative.failure);
+                representative.failure,
+                representative.isDialFailure);
     }
 
     /** The link from one transport to one peer. */
@@ -217,6 +219,7 @@ final class Links {
         private boolean hasFailedDial;
 
         private @Nullable String failure;
+        private boolean isDialFailure;
 
         Link(MemberId from, MemberId to) {
             this.from = from;
@@ -239,7 +242,7 @@ final class Links {
             } else if (event instanceof PeerEvent.StreamClosed stream) {
                 streamClosed(stream.type(), stream.direction(), stream.cause());
             } else if (event instanceof PeerEvent.DialFailed dial) {
-                dialFailed(dial.cause());
+                dialFailed(dial.cause(), dial.canceled());
             }
         }
 
@@ -278,6 +281,7 @@ final class Links {
             synchronized (Links.this) {
                 if (!hasFailedDial && !(cause instanceof GracefulClose)) {
                     failure = cause.getMessage();
+                    isDialFailure = false;
                 }
                 if (direction == Direction.INBOUND) {
                     inbound.remove(type);
@@ -286,10 +290,15 @@ final class Links {
             }
         }
 
-        private void dialFailed(RaftTransportException cause) {
+        private void dialFailed(RaftTransportException cause, boolean isCanceled) {
             synchronized (Links.this) {
-                failure = cause.getMessage();
-                if (!hasFailedDial) {
+                // A canceled dial says nothing about the peer.
+                boolean isNewCause = !isCanceled && !(isDialFailure && Objects.equals(failure, cause.getMessage()));
+                if (isNewCause) {
+                    failure = cause.getMessage();
+                    isDialFailure = true;
+                }
+                if (isNewCause || !hasFailedDial) {
                     hasFailedDial = true;
                     update();
                 }
@@ -298,6 +307,7 @@ final class Links {
 
         @GuardedBy("Links.this") private void reached() {
             failure = null;
+            isDialFailure = false;
             hasFailedDial = false;
         }
 

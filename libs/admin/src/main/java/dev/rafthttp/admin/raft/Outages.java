@@ -40,12 +40,14 @@ final class Outages {
      * @param from the members whose links have failed, or none if the member is local and has no node
      * @param isTotal whether all links to the member are down
      * @param wasUp whether any of the links has ever been up
+     * @param isDialFailure whether the reason is that of a dial, rather than of a closed stream
      */
     record Loss(
             List<MemberId> from,
             boolean isTotal,
             boolean wasUp,
-            @Nullable String reason) {
+            @Nullable String reason,
+            boolean isDialFailure) {
 
         boolean isCertain() {
             return isTotal && wasUp;
@@ -63,7 +65,7 @@ final class Outages {
         private boolean isCertain;
         private boolean wasUp;
         private boolean isRemoved;
-        private @Nullable String reason;
+        private final OutageCause cause = new OutageCause();
 
         Outage(MemberId member, long now) {
             this.member = member;
@@ -103,7 +105,7 @@ final class Outages {
             }
             outage.wasUp |= loss.wasUp();
             if (loss.reason() != null) {
-                outage.reason = loss.reason();
+                outage.cause.update(loss.reason(), loss.isDialFailure(), now);
             }
         });
     }
@@ -123,6 +125,7 @@ final class Outages {
 
     private void end(Outage outage, Set<MemberId> unreachable, long now) {
         open.remove(outage.member);
+        outage.cause.pause(now);
         // A short outage is a false positive if all the members that observed it have since become unreachable
         // themselves.
         boolean isFalsePositive =
@@ -151,7 +154,8 @@ final class Outages {
                         Optional.ofNullable(outage.ended),
                         Optional.of(true).filter(any -> outage.isRemoved),
                         outage.interruptions,
-                        Optional.ofNullable(outage.reason)))
+                        outage.cause.first(),
+                        outage.cause.later(now)))
                 .toList();
     }
 }

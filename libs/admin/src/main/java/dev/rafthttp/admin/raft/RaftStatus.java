@@ -120,6 +120,8 @@ public record RaftStatus(
      * @param from the members that could not reach this member, or none if it is local and had no node
      * @param removed true if the outage ended because the member was removed; otherwise absent
      * @param interruptions the number of closely spaced failures merged into this outage
+     * @param reason the first cause
+     * @param laterReason the latest other cause that has lasted
      */
     public record Outage(
             MemberId member,
@@ -128,7 +130,8 @@ public record RaftStatus(
             Optional<Instant> ended,
             Optional<Boolean> removed,
             int interruptions,
-            Optional<String> reason) {}
+            Optional<String> reason,
+            Optional<String> laterReason) {}
 
     /**
      * All transfers of one group, term and index to one member. See docs/sidecar-api.yaml for the states.

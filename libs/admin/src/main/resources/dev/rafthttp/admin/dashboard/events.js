@@ -42,15 +42,17 @@ export function addEvent(kind, data, id, now) {
 }
 
 function isPartOf({ kind, data, at }, { member, started, ended, removed }) {
+  // A member that is starting may reject requests for any reason, because it does not know its cluster yet.
+  const isRestarting = ended && Math.abs(at - Date.parse(ended)) <= MARGIN_MILLIS;
   const isSymptom =
     kind === "lane-detached" ||
-    (kind === "request-rejected" && data.status >= 500) ||
+    (kind === "request-rejected" && (data.status >= 500 || isRestarting)) ||
     (kind === "member-removed" && removed);
   const isDuring = at >= Date.parse(started) - MARGIN_MILLIS && (!ended || at <= Date.parse(ended) + MARGIN_MILLIS);
   return isSymptom && isDuring && [data.from, data.to, data.frontend, data.member].includes(member);
 }
 
-function outageWords({ member, from, ended, removed, interruptions, reason }, seconds, name) {
+function outageWords({ member, from, ended, removed, interruptions, reason, laterReason }, seconds, name) {
   const lasted = `for ${span(seconds)}${interruptions > 1 ? ` (${count(interruptions)} disconnections)` : ""}`;
   if (from.length === 0) {
     return ended
@@ -58,7 +60,8 @@ function outageWords({ member, from, ended, removed, interruptions, reason }, se
       : `The node of ${name(member)} has been detached ${lasted}`;
   }
   // Strip the peer ID, because the line already names the member.
-  const why = reason ? `: ${reason.replace(/^peer \w+ cannot be reached at (\S+): (.*)/, "$2 ($1)")}` : "";
+  const brief = (error) => error.replace(/^peer \w+ cannot be reached at (\S+): (.*)/, "$2 ($1)");
+  const why = (reason ? `: ${brief(reason)}` : "") + (laterReason ? `; later: ${brief(laterReason)}` : "");
   const unreachable = `unreachable from ${list(from.map(name).sort())} ${lasted}${why}`;
   if (removed) {
     // Removing a running member closes its links a moment before it is gone.

@@ -150,4 +150,47 @@ class OutagesTest extends ObserverFixture {
             assertThat(outage.ended()).isPresent();
         });
     }
+
+    private void failDials(String error) {
+        links.get(List.of(A, C))
+                .onEvent(new PeerEvent.DialFailed(StreamType.MESSAGE, new PeerUnreachableException(error), false));
+    }
+
+    private void crash() {
+        links.get(List.of(A, C))
+                .onEvent(new PeerEvent.StreamClosed(
+                        StreamType.MESSAGE, Direction.INBOUND, new EOFException("closed"), StreamEnd.LOST));
+        setLinks(C, false);
+        failDials("Connection refused");
+        pass(5_000);
+    }
+
+    @Test
+    void shouldKeepFirstCauseWhenRestartFailsDialsForAMoment() {
+        crash();
+        failDials("no response in 1000 ms");
+        pass(1_000);
+        observer.status();
+        setLinks(C, true);
+        pass(60_000);
+
+        assertThat(observer.status().outages())
+                .extracting(Outage::reason, Outage::laterReason)
+                .containsExactly(tuple(Optional.of("Connection refused"), Optional.empty()));
+    }
+
+    @Test
+    void shouldShowLaterCauseBesideFirstWhenItHasLasted() {
+        crash();
+        for (int timeout = 1_000; timeout < 1_004; timeout++) {
+            failDials("no response in " + timeout + " ms");
+            pass(1_000);
+        }
+        failDials("Connection reset");
+        setLinks(C, true);
+
+        assertThat(observer.status().outages())
+                .extracting(Outage::reason, Outage::laterReason)
+                .containsExactly(tuple(Optional.of("Connection refused"), Optional.of("no response in 1000 ms")));
+    }
 }
