@@ -155,7 +155,7 @@ final class Membership {
             learned.orElseThrow().write(topology, state.learned());
         }
         // Removals must be in effect before any frontend accepts requests.
-        state.changes.removed().forEach(id -> proxies.remove(Removal.byApi(id)));
+        state.changes.removed().forEach(id -> proxies.remove(Removal.byApi(id), true));
         proxies.start(state.members.values());
         all().forEach(member -> plainPorts.check(topology.listens(member)));
     }
@@ -389,7 +389,7 @@ final class Membership {
         State next = state.without(id, state.changes.without(id));
         save(state, next);
         state = next;
-        proxies.remove(Removal.byApi(id));
+        proxies.remove(Removal.byApi(id), false);
     }
 
     /**
@@ -402,7 +402,7 @@ final class Membership {
             return;
         }
         State next = state.without(id, state.changes.forgetting(id));
-        next.former.add(id);
+        boolean isStored = !next.former.add(id);
         Optional<MemberId> evicted = next.former.size() > MAX_FORMER
                 ? next.former.stream()
                         .filter(oldest -> !configured.contains(oldest))
@@ -412,7 +412,7 @@ final class Membership {
         save(state, next);
         confirmed.add(id);
         state = next;
-        proxies.remove(Removal.confirmed(id, witness));
+        proxies.remove(Removal.confirmed(id, witness), isStored);
         evicted.ifPresent(this::retire);
     }
 

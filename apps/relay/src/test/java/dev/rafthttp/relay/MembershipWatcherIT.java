@@ -11,6 +11,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.fixture.EventReader;
 import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.relay.discovery.DiscoveryOptions;
 import dev.rafthttp.relay.discovery.ListedMember;
@@ -24,6 +25,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
+import java.net.http.HttpClient;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -309,6 +311,23 @@ class MembershipWatcherIT {
                     .singleElement()
                     .asString()
                     .contains(b.url() + " belongs to cluster beef", "conflicting cluster IDs");
+        }
+    }
+
+    @Test
+    void shouldPublishNoEventForRemovalsThatAreLoadedAtRestart() throws Exception {
+        start(OptionalInt.empty());
+        a.lists(listedA);
+        a.hasRemoved(B);
+        await().until(() -> relay.member(B).isEmpty());
+        relay.request("DELETE /v1/members/c", "");
+
+        relay.restart();
+        await().until(() -> relay.status("removed").size() == 2);
+        relay.request("DELETE /v1/members/d", "");
+
+        try (EventReader events = EventReader.open(HttpClient.newHttpClient(), relay.api(), "0000000000000000-0-0")) {
+            assertThat(events.await("member-removed")).contains("\"member\":\"d\"");
         }
     }
 }

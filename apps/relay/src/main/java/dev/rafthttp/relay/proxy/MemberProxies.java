@@ -294,8 +294,12 @@ public final class MemberProxies implements AutoCloseable {
         }
     }
 
-    /** Closes a member's proxy and marks the member as removed, so that its future requests are rejected. */
-    public synchronized void remove(Removal removal) {
+    /**
+     * Closes a member's proxy and marks the member as removed, so that its future requests are rejected.
+     *
+     * @param isStored whether the removal is known from the state files, and therefore no event
+     */
+    public synchronized void remove(Removal removal, boolean isStored) {
         MemberId member = removal.member();
         boolean isFirst = removed.putIfAbsent(member, removal) == null;
         for (MemberProxy other : proxies.values()) {
@@ -308,7 +312,7 @@ public final class MemberProxies implements AutoCloseable {
             proxy.close();
             LOG.info("removed member {}", member);
         }
-        if (isFirst) {
+        if (isFirst && !isStored) {
             events.memberRemoved(removal);
         }
     }

@@ -82,7 +82,7 @@ public final class RelayEvents implements Coupling.Listener {
         EventLog.Buffer rejected = log.newLatestOnlyBuffer();
         rejections = new Coalescer<>(
                 COALESCE_INTERVAL.toMillis(),
-                (rejection, count, total, reason) -> rejected.add(
+                (rejection, count, total, reason, time) -> rejected.add(
                         rejection.isDuplicateMember() ? "duplicate-member" : "request-rejected",
                         rejection.toString(),
                         new RequestRejected(
@@ -92,7 +92,8 @@ public final class RelayEvents implements Coupling.Listener {
                                 rejection.status(),
                                 reason,
                                 count,
-                                total)));
+                                total),
+                        time));
     }
 
     /** Reports that a member was added or promoted, or that its name, frontend or next hop changed. */

@@ -1,6 +1,7 @@
 package dev.rafthttp.admin.events;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BinaryOperator;
@@ -28,6 +29,7 @@ public final class Coalescer<S, T> {
         private long total;
         private long count;
         private @Nullable T pending;
+        private Instant time = Instant.EPOCH;
         private boolean isScheduled;
     }
 
@@ -40,8 +42,9 @@ public final class Coalescer<S, T> {
          * @param count the number of occurrences since the subject's previous event
          * @param total the number of occurrences since startup
          * @param merged the merged occurrences since the previous event
+         * @param time when the last of them occurred, which may be a whole interval ago
          */
-        void onEvent(S subject, long count, long total, T merged);
+        void onEvent(S subject, long count, long total, T merged, Instant time);
     }
 
     /** Runs a task after a delay. */
@@ -69,6 +72,7 @@ public final class Coalescer<S, T> {
             tally = tallies.computeIfAbsent(subject, any -> new Tally<>());
             tally.total++;
             tally.count++;
+            tally.time = Instant.now();
             tally.pending = tally.pending == null ? occurrence : merge.apply(tally.pending, occurrence);
             if (tally.isScheduled) {
                 return;
@@ -83,6 +87,7 @@ public final class Coalescer<S, T> {
         T merged;
         long count;
         long total;
+        Instant time;
         synchronized (this) {
             merged = tally.pending;
             if (merged == null) {
@@ -91,11 +96,12 @@ public final class Coalescer<S, T> {
             }
             count = tally.count;
             total = tally.total;
+            time = tally.time;
             tally.pending = null;
             tally.count = 0;
         }
         try {
-            listener.onEvent(subject, count, total, merged);
+            listener.onEvent(subject, count, total, merged, time);
             later.run(() -> flush(subject, tally, later), intervalMillis);
         } catch (RuntimeException | Error e) {
             synchronized (this) {

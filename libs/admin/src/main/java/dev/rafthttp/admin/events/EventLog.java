@@ -116,7 +116,12 @@ public final class EventLog {
          * @param data a record or a JSON object
          */
         public void add(String kind, String subject, Object data) {
-            EventLog.this.add(this, kind, subject, data, false);
+            add(kind, subject, data, Instant.now());
+        }
+
+        /** Adds an event that happened at an earlier time. */
+        public void add(String kind, String subject, Object data, Instant time) {
+            EventLog.this.add(this, kind, subject, data, time, false);
         }
 
         /** Adds an event, using its kind as the subject. */
@@ -129,7 +134,7 @@ public final class EventLog {
          * same kind replaces it.
          */
         public void announce(String kind, Object data) {
-            EventLog.this.add(this, kind, kind, data, true);
+            EventLog.this.add(this, kind, kind, data, Instant.now(), true);
         }
 
         /** Removes the event for a subject. */
@@ -176,9 +181,9 @@ public final class EventLog {
         return buffer;
     }
 
-    private void add(Buffer buffer, String kind, String subject, Object data, boolean isAnnounced) {
+    private void add(Buffer buffer, String kind, String subject, Object data, Instant time, boolean isAnnounced) {
         JsonObject json = Documents.object(data);
-        json.addProperty("time", Instant.now().toString());
+        json.addProperty("time", time.toString());
         String line = Documents.line(json);
         synchronized (this) {
             boolean isCounted = !buffer.newestOnly;

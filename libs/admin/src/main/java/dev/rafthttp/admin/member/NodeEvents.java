@@ -14,6 +14,7 @@ import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
+import java.time.Instant;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
@@ -134,7 +135,7 @@ public final class NodeEvents implements TransportListener {
         }
     }
 
-    private void publish(DropReason reason, long count, long total, Drop last) {
+    private void publish(DropReason reason, long count, long total, Drop last, Instant time) {
         outages.add(
                 MESSAGE_DROPPED,
                 MESSAGE_DROPPED + " " + reason.label(),
@@ -146,7 +147,8 @@ public final class NodeEvents implements TransportListener {
                         Long.toHexString(last.from),
                         Long.toHexString(last.to),
                         Documents.group(last.group),
-                        last.error));
+                        last.error),
+                time);
     }
 
     /** Returns the number of {@linkplain #unsent(RoutedMessage, DropReason, String) unsent} messages by reason. */

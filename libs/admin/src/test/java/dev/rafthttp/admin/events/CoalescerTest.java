@@ -2,7 +2,9 @@ package dev.rafthttp.admin.events;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,7 +17,8 @@ class CoalescerTest {
     private final Queue<Runnable> timers = new ArrayDeque<>();
     private final Coalescer<String, Integer> coalescer = new Coalescer<>(
             1_000,
-            (subject, count, total, last) -> events.add(subject + " " + count + " of " + total + ", last " + last));
+            (subject, count, total, last, time) ->
+                    events.add(subject + " " + count + " of " + total + ", last " + last));
 
     private void add(String subject, int occurrence) {
         coalescer.add(subject, occurrence, (task, millis) -> {
@@ -36,6 +39,21 @@ class CoalescerTest {
         timers.remove().run();
 
         assertThat(events).containsExactly("a 2 of 3, last 3");
+    }
+
+    @Test
+    void shouldKeepTimeOfLastOccurrence() {
+        List<Instant> times = new ArrayList<>();
+        Coalescer<String, Integer> timed =
+                new Coalescer<>(1_000, (subject, count, total, last, time) -> times.add(time));
+        timed.add("a", 1, (task, millis) -> timers.add(task));
+        timed.add("a", 2, (task, millis) -> timers.add(task));
+        Instant occurred = Instant.now();
+        await().until(() -> Instant.now().isAfter(occurred));
+
+        timers.remove().run();
+
+        assertThat(times).hasSize(2).allSatisfy(time -> assertThat(time).isBeforeOrEqualTo(occurred));
     }
 
     @Test
