@@ -11,7 +11,6 @@ import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Handler;
@@ -25,13 +24,13 @@ final class MembersApi extends Handler.Abstract {
 
     private final Topology topology;
     private final Membership membership;
-    private final Function<MemberId, Optional<String>> listedNames;
+    private final Optional<MembershipWatcher> cluster;
 
-    /** @param listedNames returns a member's name if the cluster lists the member */
-    MembersApi(Topology topology, Membership membership, Function<MemberId, Optional<String>> listedNames) {
+    /** @param cluster empty if the relay does not follow its cluster */
+    MembersApi(Topology topology, Membership membership, Optional<MembershipWatcher> cluster) {
         this.topology = topology;
         this.membership = membership;
-        this.listedNames = listedNames;
+        this.cluster = cluster;
     }
 
     @Override
@@ -78,8 +77,11 @@ final class MembersApi extends Handler.Abstract {
     }
 
     private MemberDocument put(MemberId id, JsonObject body) {
-        Optional<MemberDocument> known =
-                listedNames.apply(id).map(name -> find(id).orElseGet(() -> MemberDocument.unrouted(id, name)));
+        if (!body.has("name") || !body.has("frontend")) {
+            cluster.ifPresent(watcher -> watcher.awaitListed(id));
+        }
+        Optional<MemberDocument> known = cluster.flatMap(watcher -> watcher.nameOf(id))
+                .map(name -> find(id).orElseGet(() -> MemberDocument.unrouted(id, name)));
         RelayMember member = MemberDocument.parse(id, body, topology, known);
         membership.put(member);
         return MemberDocument.of(member, topology);

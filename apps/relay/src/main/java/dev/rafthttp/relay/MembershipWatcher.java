@@ -12,7 +12,9 @@ import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.TargetVerifier;
 import dev.rafthttp.relay.proxy.Topology;
 import java.net.URI;
+import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,6 +22,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Phaser;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -55,6 +60,11 @@ final class MembershipWatcher implements AutoCloseable {
 
     private static final String NEW_CLUSTER = "; to serve a new cluster, start the relay with an empty --state-dir";
 
+    private static final String BOOTSTRAPPED = "; if it was meant to join this one, " + Unrouted.REJOIN;
+
+    /** How long a request waits for the cluster to list a member, if unresponsive targets delay the rounds. */
+    private static final Duration LISTING_TIMEOUT = Duration.ofSeconds(10);
+
     private final Topology topology;
     private final DiscoveryOptions discovery;
     private final Membership membership;
@@ -67,8 +77,8 @@ final class MembershipWatcher implements AutoCloseable {
     private final RemovalDetector removals;
     private final RateLimitedLogger failures = new RateLimitedLogger(MembershipWatcher.class);
 
-    /** Error messages for the members whose target belongs to another cluster. */
-    private final Map<MemberId, String> clusterMismatches = new HashMap<>();
+    /** Error messages for the members whose target has another identity, in this cluster or another one. */
+    private final Map<MemberId, String> wrongTargets = new HashMap<>();
 
     /** Uplinks reported by other relays in the current round. */
     private final Map<MemberId, URI> reportedUplinks = new HashMap<>();
@@ -84,6 +94,9 @@ final class MembershipWatcher implements AutoCloseable {
     private volatile Map<MemberId, ListedMember> listed = Map.of();
     private volatile List<Unrouted> unrouted = List.of();
     private volatile boolean closed;
+
+    /** Advances after each round. */
+    private final Phaser completed = new Phaser(1);
 
     /**
      * @param voters receives the voting members after each round in which at least one response was received
@@ -127,6 +140,25 @@ final class MembershipWatcher implements AutoCloseable {
         return Optional.ofNullable(listed.get(id)).map(member -> router.name(member, Optional.empty()));
     }
 
+    /**
+     * Waits until the cluster lists a member, or a round that began after this call has not found it. A script may refer to
+     * a member as soon as it has added it.
+     */
+    void awaitListed(MemberId id) {
+        long deadline = System.nanoTime() + LISTING_TIMEOUT.toNanos();
+        // The first round may have begun before the addition, and the second before the target has applied it.
+        int phase = completed.getPhase();
+        try {
+            for (int round = 0; round < 3 && !listed.containsKey(id); round++) {
+                phase = completed.awaitAdvanceInterruptibly(phase, deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+            }
+        } catch (TimeoutException e) {
+            LOG.debug("timed out waiting for the cluster to list member {}", id, e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
     private void roundOrLog() {
         try {
             round();
@@ -134,6 +166,8 @@ final class MembershipWatcher implements AutoCloseable {
             if (!closed) {
                 failures.warn("failed to update the membership: {}", Failures.brief(e));
             }
+        } finally {
+            completed.arrive();
         }
     }
 
@@ -211,12 +245,21 @@ final class MembershipWatcher implements AutoCloseable {
                 requests.put(member, client.fetchFromTarget(member.nextHop(), Optional.of(member.id())));
             }
         }
-        clusterMismatches.clear();
+        wrongTargets.clear();
         Map<RelayMember, MemberList> lists = new LinkedHashMap<>();
         requests.forEach((member, pending) -> {
             MemberListClient.Reply reply = pending.join();
             Optional<MemberList> list = reply.of(topology.cluster());
-            if (list.isPresent()) {
+            Optional<MemberId> predecessor = list.flatMap(own -> predecessorAt(member, own));
+            if (predecessor.isPresent()) {
+                // That member's list describes the cluster as it was founded.
+                Map<MemberId, ListedMember> current = new LinkedHashMap<>(listed);
+                current.remove(predecessor.get());
+                listed = current;
+                if (!router.switchTarget(member, listed)) {
+                    wrongTargets.put(member.id(), Unrouted.reasonForPredecessor(member, predecessor.get()));
+                }
+            } else if (list.isPresent()) {
                 lists.put(member, list.get());
                 if (verifier.isMisrouted(member)) {
                     router.switchTarget(member, listed);
@@ -224,10 +267,28 @@ final class MembershipWatcher implements AutoCloseable {
             } else if (!router.switchTarget(member, listed)) {
                 String reason = "target " + reply.url() + ": " + reply.failureFor(topology.cluster());
                 LOG.debug("cannot get the member list from member {}: {}", member.id(), reason);
-                reply.list().ifPresent(other -> clusterMismatches.put(member.id(), reason + NEW_CLUSTER));
+                reply.list().ifPresent(other -> wrongTargets.put(member.id(), reason + BOOTSTRAPPED + NEW_CLUSTER));
             }
         });
         return lists;
+    }
+
+    /**
+     * Returns the member that runs at a target instead of its replacement. WIRE: etcd derives the IDs of a new cluster from
+     * its options, so a replacement that starts as a founder takes the ID of the member that it replaces. Blocks.
+     */
+    private Optional<MemberId> predecessorAt(RelayMember member, MemberList own) {
+        if (own.find(member.id()).isPresent()) {
+            return Optional.empty();
+        }
+        return own.members().stream()
+                .filter(other ->
+                        other.hasNameOrId(member.name()) || !Collections.disjoint(other.peerUrls(), member.frontends()))
+                .map(ListedMember::id)
+                .filter(other -> client.respondsAs(member, own.cluster(), other)
+                        .exceptionally(failure -> false)
+                        .join())
+                .findFirst();
     }
 
     /**
@@ -255,7 +316,7 @@ final class MembershipWatcher implements AutoCloseable {
         for (ListedMember member : listed.values()) {
             router.route(member, reportedUplinks).ifPresent(failure -> found.put(member.id(), failure));
         }
-        clusterMismatches.forEach((id, reason) -> membership
+        wrongTargets.forEach((id, reason) -> membership
                 .find(id)
                 .ifPresent(member -> found.put(
                         id,
@@ -282,5 +343,6 @@ final class MembershipWatcher implements AutoCloseable {
     public void close() {
         closed = true;
         rounds.close();
+        completed.forceTermination();
     }
 }

@@ -123,7 +123,7 @@ public final class Relay implements Service {
                         instruments,
                         options.transport().maxMessageBytes()),
                 ServerVersion.DEFAULT,
-                new MembersApi(options.topology(), membership, id -> watcher.flatMap(cluster -> cluster.nameOf(id))),
+                new MembersApi(options.topology(), membership, watcher),
                 ServiceThreads.named("api"));
     }
 

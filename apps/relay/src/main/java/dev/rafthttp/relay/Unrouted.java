@@ -12,6 +12,16 @@ import java.util.List;
  * @param reason a human-readable cause
  */
 record Unrouted(MemberId id, String name, List<URI> peerUrls, String reason) {
+    /** The remedy for a member that has founded a cluster instead of joining one. */
+    static final String REJOIN =
+            "stop etcd, delete its data directory, and start it with --initial-cluster-state existing";
+
+    /** Explains why a member's target has the ID of the member that it was meant to replace. */
+    static String reasonForPredecessor(RelayMember member, MemberId predecessor) {
+        return "etcd at target " + member.nextHop() + " has the ID of the member that it replaces (" + predecessor
+                + "), so it was started as a new cluster or on old data; " + REJOIN;
+    }
+
     /** Describes a member whose target is occupied by another member. */
     static Unrouted misrouted(RelayMember member) {
         return new Unrouted(

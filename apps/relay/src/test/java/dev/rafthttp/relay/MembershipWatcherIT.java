@@ -246,6 +246,7 @@ class MembershipWatcherIT {
         b.hasRemoved(A);
 
         relay.awaitUnrouted(B, "cluster ID mismatch (expected cafe, got beef)");
+        relay.awaitUnrouted(B, "--initial-cluster-state existing");
         b.awaitRounds();
         assertThat(relay.member(A)).isPresent();
         assertThat(relay.member(C)).isEmpty();

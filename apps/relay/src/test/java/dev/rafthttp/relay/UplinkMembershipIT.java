@@ -8,6 +8,7 @@ import static dev.rafthttp.relay.fixture.Relays.C;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.relay.discovery.DiscoveryOptions;
 import dev.rafthttp.relay.discovery.ListedMember;
 import dev.rafthttp.relay.fixture.ListingMember;
@@ -52,9 +53,12 @@ class UplinkMembershipIT {
      */
     private DiscoveringRelay start(String name, URI target, URI uplink, Map<String, URI> uplinks)
             throws InterruptedException {
+        return start(
+                name, uplink, DiscoveringRelay.discovery(Map.of(name, List.of(target)), OptionalInt.empty(), uplinks));
+    }
+
+    private DiscoveringRelay start(String name, URI uplink, DiscoveryOptions discovery) throws InterruptedException {
         Path state = directory.resolve(name);
-        DiscoveryOptions discovery =
-                DiscoveringRelay.discovery(Map.of(name, List.of(target)), OptionalInt.empty(), uplinks);
         Identity identity = new IdentityLookup(
                         discovery, Optional.of(name), Optional.empty(), Optional.empty(), Optional.empty(), state)
                 .await(new CountDownLatch(1))
@@ -127,5 +131,48 @@ class UplinkMembershipIT {
                 .contains(" 200 ");
         a.awaitRounds();
         assertThat(relay.awaitMember(B).nextHop()).isEqualTo(moved);
+    }
+
+    @Test
+    void shouldAcceptUplinkOfMemberThatWasAddedAfterLastPoll() throws InterruptedException {
+        a.lists(listedA, listedB);
+        DiscoveringRelay relay = start(
+                "member-a",
+                uplinkOfA,
+                new DiscoveryOptions(
+                        Map.of(),
+                        Map.of("member-a", List.of(a.url())),
+                        OptionalInt.empty(),
+                        Map.of(),
+                        DiscoveryOptions.INTERVAL));
+        String body = "{\"name\":\"new\",\"uplink\":\"" + uplinkOfC + "\"}";
+        assertThat(relay.request("PUT /v1/members/c", body)).contains(" 400 ", "frontend");
+
+        a.lists(listedA, listedB, listedC);
+
+        assertThat(relay.request("PUT /v1/members/c", body)).contains(" 200 ");
+        await().until(() -> relay.awaitMember(C).frontends().equals(listedC.peerUrls()));
+    }
+
+    @Test
+    void shouldNameCauseWhenReplacementStartsWithIdOfRemovedMember() throws InterruptedException {
+        MemberId removed = MemberId.parse("f");
+        a.lists(listedA, listedC);
+        start("member-a", a.url(), uplinkOfA, Map.of("c", uplinkOfC));
+        URI target = Relays.freeUrl();
+        DiscoveringRelay ofC = start("member-f", target, uplinkOfC, Map.of("member-a", uplinkOfA));
+
+        ListingMember founder = new ListingMember(target).is(removed);
+        running.add(founder);
+        founder.lists(listedA, voter(removed, listedC.peerUrls().get(0)));
+
+        ofC.awaitUnrouted(C, "--initial-cluster-state existing");
+        founder.awaitRounds();
+        assertThat(ofC.status("problems").toString())
+                .contains("member-f cannot be routed")
+                .doesNotContain("PUT");
+
+        founder.is(C).lists(listedA, listedC);
+        await().until(() -> ofC.status("unrouted").isEmpty());
     }
 }

@@ -173,7 +173,8 @@ public final class MemberListClient implements AutoCloseable {
                 .thenApply(isOther -> isOther ? Verdict.MISMATCH : Verdict.MATCH);
     }
 
-    private CompletableFuture<Boolean> respondsAs(RelayMember at, ClusterId cluster, MemberId listed) {
+    /** Checks whether the process at a member's target is the given one of the members that it lists. */
+    public CompletableFuture<Boolean> respondsAs(RelayMember at, ClusterId cluster, MemberId listed) {
         return requestStream(at, cluster, listed, isAlone)
                 .thenApply(response -> response.status() == RejectionReason.SENDER_NOT_FOUND.status());
     }
