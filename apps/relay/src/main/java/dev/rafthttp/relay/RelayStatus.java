@@ -211,8 +211,7 @@ final class RelayStatus implements AdminApi.Subject {
     }
 
     private List<Problem> problems(RaftStatus raft, List<Unrouted> withoutRoute, List<TlsStatus> tls) {
-        Map<MemberId, String> names = names();
-        Diagnosis diagnosis = new Diagnosis(member -> names.getOrDefault(member, member.toString()));
+        Diagnosis diagnosis = new Diagnosis(member -> allNames.getOrDefault(member, member.toString()));
         withoutRoute.forEach(member -> diagnosis.unrouted(member.id(), member.name(), member.reason()));
         diagnosis.tls(tls);
         snapshotSpace.addTo(diagnosis);

@@ -138,7 +138,8 @@ final class NodeStatus implements AdminApi.Subject {
         TransportStatus status = transport.status();
         RaftStatus observed = instruments.raft().status();
         Node node = node();
-        Diagnosis diagnosis = new Diagnosis(member -> names.find(member).orElseGet(member::toString));
+        Map<MemberId, String> allNames = names.includingFormer();
+        Diagnosis diagnosis = new Diagnosis(member -> allNames.getOrDefault(member, member.toString()));
         status.removed().ifPresent(diagnosis::removed);
         diagnosis.tls(tls);
         failures.addTo(diagnosis);
@@ -158,7 +159,7 @@ final class NodeStatus implements AdminApi.Subject {
                 diagnosis.problems(observed, List.of(status)),
                 observed,
                 node,
-                names.includingFormer(),
+                allNames,
                 failures.droppedMessages(),
                 rejectedApiRequests,
                 transport.rejectedConnections(),

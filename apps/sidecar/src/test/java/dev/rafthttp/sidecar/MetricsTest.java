@@ -154,4 +154,23 @@ class MetricsTest extends SidecarPair {
                 .contains("label_values(rafthttp_")
                 .doesNotContain("allValue");
     }
+
+    @Test
+    void shouldListProcessWithoutPeersInGrafanaDashboard() throws Exception {
+        SidecarOptions pair = optionsOfA();
+        start(new SidecarOptions(
+                Sidecars.cluster(Sidecars.A, peerA, List.of()),
+                pair.transport(),
+                pair.api(),
+                pair.snapshotDir(),
+                pair.snapshotQuota(),
+                pair.grace()));
+
+        assertThat(Pattern.compile("label_values\\((\\w+)")
+                        .matcher(Files.readString(Checkout.resolve("docs/grafana/rafthttp.json")))
+                        .results())
+                .isNotEmpty()
+                .allSatisfy(query ->
+                        assertThat(get(nodeA.resolve("/metrics")).body()).contains("\n" + query.group(1)));
+    }
 }

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonObject;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
 import dev.rafthttp.Envelope;
@@ -263,6 +264,25 @@ class SidecarDashboardIT extends SidecarFixture {
         assertThat(visible("#tap-note")).containsText("status 503: " + reason);
         assertThat(visible("#problems")).containsText("Events are unavailable. Request rejected with status 503: ");
         assertThat(visible(HEADLINE)).hasText("The peer is connected");
+    }
+
+    @Test
+    void shouldMarkOnlyChartsAsOldWhileMetricsAreSlow() throws Exception {
+        startWithNode(optionsOfA());
+        startB();
+        List<Route> held = new ArrayList<>();
+        page.route("**/metrics", held::add);
+        open(1280, ColorScheme.LIGHT);
+
+        assertThat(visible("#problems")).hasText("The charts and rates are old. The metrics are slow to respond");
+        assertThat(visible(HEADLINE)).hasText("The peer is connected");
+        assertThat(visible("#live")).hasText("Live");
+        browser.screenshot("sidecar-1280-slow-metrics");
+
+        held.get(0).abort();
+        assertThat(visible("#problems")).hasText("The charts and rates are old. No response");
+        page.unroute("**/metrics");
+        assertThat(page.locator("#problems li")).hasCount(0);
     }
 
     @Test

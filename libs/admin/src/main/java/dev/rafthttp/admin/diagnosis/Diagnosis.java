@@ -23,6 +23,8 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -41,6 +43,10 @@ public final class Diagnosis {
     private static final long MIN_UNINTERPRETED = 100;
     /** How long memory pressure must last before it is reported. Raft recovers from shorter bursts on its own. */
     private static final Duration SUSTAINED_PRESSURE = Duration.ofSeconds(3);
+
+    /** Matches the ID in a cause such as "peer 8e9e05c52164694d cannot be reached", but none in a path or after a name. */
+    private static final Pattern MENTIONED_ID =
+            Pattern.compile("(?<=\\b(?:peer|member) )[1-9a-f][0-9a-f]{0,15}(?![\\w-]| \\([0-9a-f]+\\))");
 
     private final Function<MemberId, String> names;
     private final ApiHost host;
@@ -137,14 +143,15 @@ public final class Diagnosis {
         add(
                 Kind.SNAPSHOT_FAILING,
                 name(peer),
-                "Snapshot to " + name(peer) + MessageText.ofGroup(group) + " failed " + failures + " times: " + cause);
+                "Snapshot to " + name(peer) + MessageText.ofGroup(group) + " failed " + failures + " times: "
+                        + withNames(cause));
     }
 
     /** Records that the local snapshot directory has recently had no space for a snapshot. */
     public void snapshotDirFull(String cause) {
         add(
                 Kind.SNAPSHOT_DIR_FULL,
-                "The snapshot directory has no space for a snapshot (" + cause
+                "The snapshot directory has no space for a snapshot (" + withNames(cause)
                         + "); free disk space or raise --max-snapshot-dir-bytes");
     }
 
@@ -169,8 +176,8 @@ public final class Diagnosis {
     /** Records that the relay has no route to a cluster member. */
     public void unrouted(MemberId member, String name, String reason) {
         unavailable.add(member);
-        String subject = name.isEmpty() ? member.toString() : name;
-        add(Kind.UNROUTED, subject, subject + " cannot be routed: " + reason);
+        String subject = name.isEmpty() || name.equals(member.toString()) ? name(member) : name;
+        add(Kind.UNROUTED, subject, subject + " cannot be routed: " + withNames(reason));
     }
 
     /**
@@ -323,7 +330,7 @@ public final class Diagnosis {
                 .ifPresent(reason -> add(
                         Kind.DIALECT_MISMATCH,
                         name(peer.id()),
-                        "Cannot connect to " + name(peer.id()) + ": " + reason));
+                        "Cannot connect to " + name(peer.id()) + ": " + withNames(reason)));
     }
 
     private void add(Kind kind, String message) {
@@ -336,6 +343,11 @@ public final class Diagnosis {
 
     private String name(MemberId member) {
         return names.apply(member);
+    }
+
+    /** Replaces the IDs in a cause that was worded where the names are unknown. */
+    private String withNames(String cause) {
+        return MENTIONED_ID.matcher(cause).replaceAll(id -> Matcher.quoteReplacement(name(MemberId.parse(id.group()))));
     }
 
     private static String seconds(double seconds) {

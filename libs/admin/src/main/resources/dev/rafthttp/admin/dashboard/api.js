@@ -1,7 +1,10 @@
 // A client for the HTTP API of the process that serves the dashboard.
 
 const TOKEN = "rafthttp-token";
-const TIMEOUT_MILLIS = 5000;
+export const TIMEOUT_MILLIS = 5000;
+
+/** Late metrics are still worth charting. */
+const METRICS_TIMEOUT_MILLIS = 60_000;
 
 /** The server's tokens are printable ASCII. With other characters, fetch() may throw instead of sending the request. */
 const VALID_TOKEN = /^[!-~]+$/;
@@ -66,7 +69,7 @@ export async function fetchJson(path) {
 
 /** Fetches the metrics in the Prometheus text format. */
 export async function metrics() {
-  return (await request("/metrics", {}, AbortSignal.timeout(TIMEOUT_MILLIS))).text();
+  return (await request("/metrics", {}, AbortSignal.timeout(METRICS_TIMEOUT_MILLIS))).text();
 }
 
 /** Passes arrays of lines from a streaming response to a callback, until the response ends or is aborted. */

@@ -1,6 +1,6 @@
 // The dashboard's entry point. Polls the status every second and after each event.
 
-import { TokenError, failure, fetchJson, events, metrics, retryDelay, useToken } from "./api.js";
+import { TIMEOUT_MILLIS, TokenError, failure, fetchJson, events, metrics, retryDelay, useToken } from "./api.js";
 import { Chart, PALETTE } from "./charts.js";
 import { $, children, element, mark, narrow, write } from "./dom.js";
 import { addEvent, forgetEvents, showEvents } from "./events.js";
@@ -31,6 +31,12 @@ let interruption = "";
 /** Why the events are not being read, or "" while they are. */
 let eventsInterruption = "";
 
+/** Why the last request for the metrics gave no current sample, or "" if it did. */
+let metricsInterruption = "";
+
+/** When the pending request for the metrics was sent, if there is one. */
+let metricsRequested;
+
 let first;
 let lastAnnouncement;
 
@@ -51,6 +57,13 @@ function healthy({ members, self, raft, nameOf }) {
   return ["good", leaders ? `${leaders}, and ${all.toLowerCase()}` : all];
 }
 
+const SLOW_METRICS = "The metrics are slow to respond";
+
+/** Returns why the charts and rates are old, or "" if they are current. */
+function whyChartsAreOld() {
+  return metricsInterruption || (Date.now() - metricsRequested > TIMEOUT_MILLIS ? SLOW_METRICS : "");
+}
+
 /** Returns the state, the headline and the lines below it. */
 function verdict() {
   if (interruption) {
@@ -62,6 +75,9 @@ function verdict() {
   const lines = others.map((each) => each.message);
   if (eventsInterruption) {
     lines.push(`Events are unavailable. ${eventsInterruption}`);
+  }
+  if (whyChartsAreOld()) {
+    lines.push(`The charts and rates are old. ${whyChartsAreOld()}`);
   }
   return [...(worst ? [worst.severity === "critical" ? "bad" : "warn", worst.message] : healthy(cluster)), lines];
 }
@@ -263,6 +279,7 @@ function show() {
   cluster = status && clusterOf(status, !interruption);
   $("main").hidden = false;
   mark($("main"), "data-status", !cluster ? "none" : interruption ? "stale" : "current");
+  mark($("main"), "data-metrics", whyChartsAreOld() ? "stale" : "current");
   live(...(interruption ? ["bad", "Not live"] : ["good", "Live"]));
   showVerdict();
   if (!cluster) {
@@ -362,10 +379,28 @@ async function readEvents(signal) {
   }
 }
 
+/** Adds a sample to the charts. A failure does not make the status stale. */
+async function sample(signal) {
+  const requested = Date.now();
+  metricsRequested = requested;
+  const [body, why] = await metrics().then(
+    (response) => [response, Date.now() - requested > TIMEOUT_MILLIS ? SLOW_METRICS : ""],
+    (error) => [null, failure(error)],
+  );
+  if (!signal.aborted) {
+    metricsRequested = undefined;
+    metricsInterruption = why;
+    if (body !== null) {
+      history.add(body, cluster.form);
+    }
+  }
+}
+
 async function watch() {
   const end = new AbortController();
   watching = end;
-  eventsInterruption = "";
+  eventsInterruption = metricsInterruption = "";
+  metricsRequested = undefined;
   try {
     await refresh(end.signal);
     await Promise.race([
@@ -379,9 +414,7 @@ async function watch() {
       new Poller().run(
         end.signal,
         () => (history.times.length < 5 ? STATUS_MILLIS : SAMPLE_MILLIS),
-        async () => {
-          history.add(await metrics(), cluster.form);
-        },
+        () => sample(end.signal),
       ),
     ]);
   } finally {

@@ -206,4 +206,18 @@ class DiagnosisTest extends ObserverFixture {
         commit(0, A, 2, 5, B, C);
         assertThat(observer.status().uninterpreted()).isEmpty();
     }
+
+    @Test
+    void shouldNameMembersThatACauseMentionsById() {
+        Diagnosis named = new Diagnosis(member -> member.equals(B) ? "bert" : member.toString());
+
+        named.snapshotFailing(B, 0, 2, "peer b cannot be reached; member added by a script");
+        named.unrouted(B, "b", "member c is unknown; set one with PUT /v1/members/b");
+
+        assertThat(named.problems(observer.status(), List.of()))
+                .extracting(Problem::message)
+                .containsExactly(
+                        "bert cannot be routed: member c is unknown; set one with PUT /v1/members/b",
+                        "Snapshot to bert failed 2 times: peer bert cannot be reached; member added by a script");
+    }
 }
