@@ -317,7 +317,7 @@ class MicroRaftMemberIT {
                 .sidecar(FreeUrls.next());
 
         assertThatThrownBy(() -> builder.build(new Stateless(), OperationCodec.strings(), ReplicaStorage.inMemory()))
-                .hasMessageContaining("cannot be combined with a sidecar");
+                .hasMessageContainingAll("cannot be combined with a sidecar", "its dashboard at http://");
     }
 
     private MemberEndpoint endpoint(int id) {

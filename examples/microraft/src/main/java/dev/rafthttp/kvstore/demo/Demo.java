@@ -1,5 +1,6 @@
 package dev.rafthttp.kvstore.demo;
 
+import com.google.protobuf.ByteString;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.kvstore.command.StopSignal;
 import dev.rafthttp.kvstore.command.StopSignal.StoppedException;
@@ -12,12 +13,14 @@ import dev.rafthttp.kvstore.load.WriteStats;
 import dev.rafthttp.kvstore.load.WriterPool;
 import java.io.PrintStream;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
@@ -31,6 +34,9 @@ final class Demo {
      * acknowledged before the failover.
      */
     private static final double KILL_AFTER = 0.3;
+
+    /** The time between two writes after the summary. */
+    private static final long LIGHT_LOAD_MILLIS = 50;
 
     private final DemoOptions options;
     private final PrintStream out;
@@ -63,7 +69,8 @@ final class Demo {
             thread.setDaemon(true);
             return thread;
         });
-        try (KvCluster cluster = new KvCluster(options.members(), options.seed(), options.keep(), links::listenerOf)) {
+        try (KvCluster cluster = new KvCluster(
+                options.members(), options.seed(), options.keep(), options.dashboard(), links::listenerOf)) {
             return run(cluster, timer);
         } catch (StoppedException stopped) {
             out.println("stopped before the replicas were compared");
@@ -100,12 +107,29 @@ final class Demo {
 
         Summary summary = summarize(cluster, load, elapsed, failoverPause);
         summary.print(out);
+        if (options.dashboard()) {
+            startLightLoad(cluster, timer);
+            printDashboards(cluster);
+        }
         if (options.keep()) {
             out.println("the cluster is still running; press Ctrl-C to stop it");
             out.flush();
             stop.await();
         }
         return summary.exitStatus();
+    }
+
+    /** Gives the dashboards something to show. Nothing depends on these writes, so one that fails is not retried. */
+    private static void startLightLoad(KvCluster cluster, ScheduledExecutorService timer) {
+        Runnable write = () -> cluster.leader()
+                .ifPresent(leader ->
+                        leader.put("time", ByteString.copyFromUtf8(Instant.now().toString())));
+        timer.scheduleWithFixedDelay(write, 0, LIGHT_LOAD_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private void printDashboards(KvCluster cluster) {
+        cluster.dashboardUrls()
+                .forEach((id, url) -> out.println("member " + id + " has its dashboard at " + url + "/"));
     }
 
     private void printSettings(KvCluster cluster) {
@@ -116,6 +140,7 @@ final class Demo {
         cluster.kvUrls()
                 .forEach((id, url) ->
                         out.println("member " + id + " serves keys at " + url + KvServer.KEYS_PATH + "{key}"));
+        printDashboards(cluster);
         out.println(options.writers() + (options.writers() == 1 ? " writer, " : " writers, ")
                 + options.duration().toSeconds() + " s, seed " + options.seed());
     }

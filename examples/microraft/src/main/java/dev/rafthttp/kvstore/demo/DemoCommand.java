@@ -42,6 +42,12 @@ public final class DemoCommand implements Callable<Integer> {
     @Option(names = "--keep", description = "Keep the cluster running and serving /kv/{key} until interrupted.")
     private boolean keep;
 
+    @Option(
+            names = "--dashboard",
+            description =
+                    "Serve a dashboard for each member, and keep writing slowly after the summary. Implies --keep.")
+    private boolean dashboard;
+
     @Option(names = "--seed", paramLabel = "N", description = "Random seed for reproducing a run.")
     private @Nullable Long seed;
 
@@ -63,7 +69,8 @@ public final class DemoCommand implements Callable<Integer> {
                     members,
                     Duration.ofSeconds(seconds),
                     writers,
-                    keep,
+                    keep || dashboard,
+                    dashboard,
                     seed == null ? System.nanoTime() & Long.MAX_VALUE : seed);
         } catch (IllegalArgumentException outOfRange) {
             throw new ParameterException(spec.commandLine(), outOfRange.getMessage(), outOfRange);

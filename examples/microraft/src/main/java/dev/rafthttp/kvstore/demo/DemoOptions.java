@@ -11,9 +11,10 @@ import java.time.Duration;
  * @param writers the number of clients, 1 to 4,096, each with one outstanding write. The upper limit ensures that all
  *     outstanding writes fit in MicroRaft's queue
  * @param keep whether to keep the members running and serve their keys over HTTP
+ * @param dashboard whether each member serves a dashboard
  * @param seed the random seed for values, retry delays and election timeouts
  */
-record DemoOptions(int members, Duration duration, int writers, boolean keep, long seed) {
+record DemoOptions(int members, Duration duration, int writers, boolean keep, boolean dashboard, long seed) {
 
     /** @throws IllegalArgumentException if a value is out of range */
     DemoOptions {

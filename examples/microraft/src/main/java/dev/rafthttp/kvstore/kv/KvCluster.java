@@ -2,10 +2,12 @@ package dev.rafthttp.kvstore.kv;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.dashboard.Dashboard;
 import dev.rafthttp.kvstore.command.FatalException;
 import dev.rafthttp.microraft.MemberEndpoint;
 import dev.rafthttp.microraft.store.MemberStore;
 import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -51,6 +53,7 @@ public final class KvCluster implements AutoCloseable {
     private final Map<MemberId, MemberStore> stores = new HashMap<>();
     private final SortedMap<MemberId, KvNode> running = new ConcurrentSkipListMap<>();
     private final SortedMap<MemberId, URI> kvUrls;
+    private final SortedMap<MemberId, URI> dashboardUrls;
     private final Map<MemberId, KvServer> kvServers = new HashMap<>();
     private final Function<MemberId, TransportListener> listeners;
 
@@ -58,13 +61,19 @@ public final class KvCluster implements AutoCloseable {
      * @param size the number of members, which are numbered from 1
      * @param seed the random seed for election timeouts
      * @param serving whether each member also serves its keys over HTTP
+     * @param hasDashboards whether each member serves a dashboard
      * @param listeners returns the listener for each new transport of a member
      */
-    public KvCluster(int size, long seed, boolean serving, Function<MemberId, TransportListener> listeners) {
+    public KvCluster(
+            int size,
+            long seed,
+            boolean serving,
+            boolean hasDashboards,
+            Function<MemberId, TransportListener> listeners) {
         this.listeners = listeners;
         List<MemberId> members =
                 LongStream.rangeClosed(1, size).mapToObj(MemberId::new).toList();
-        List<URI> free = freeUrls(2 * size);
+        List<URI> free = freeUrls(3 * size);
         this.peerUrls = urls(members, free.subList(0, size));
         this.group = new RaftGroup(
                 CLUSTER,
@@ -72,6 +81,8 @@ public final class KvCluster implements AutoCloseable {
                         .map(member -> new MemberEndpoint(member.getKey(), List.of(member.getValue())))
                         .toList());
         this.kvUrls = serving ? urls(members, free.subList(size, 2 * size)) : Collections.emptySortedMap();
+        this.dashboardUrls =
+                hasDashboards ? urls(members, free.subList(2 * size, 3 * size)) : Collections.emptySortedMap();
         this.random = new Random(seed);
         try {
             directory = Files.createTempDirectory("rafthttp-demo");
@@ -136,6 +147,11 @@ public final class KvCluster implements AutoCloseable {
         return Collections.unmodifiableSortedMap(kvUrls);
     }
 
+    /** Returns the URL of each member's dashboard, or an empty map if there are none. */
+    public SortedMap<MemberId, URI> dashboardUrls() {
+        return Collections.unmodifiableSortedMap(dashboardUrls);
+    }
+
     /** Starts every member. */
     public void start() {
         peerUrls.keySet().forEach(this::startMember);
@@ -194,7 +210,7 @@ public final class KvCluster implements AutoCloseable {
                 group,
                 id,
                 stores.computeIfAbsent(id, this::openStore).storage(),
-                member -> member.transport(transport -> transport.listener(listeners.apply(id))),
+                member -> member.transport(transport -> configure(id, transport)),
                 new Random(random.nextLong()));
         node.start();
         running.put(id, node);
@@ -205,6 +221,14 @@ public final class KvCluster implements AutoCloseable {
             server.start();
         }
         return node;
+    }
+
+    private void configure(MemberId id, JettyRaftTransport.Builder transport) {
+        transport.listener(listeners.apply(id));
+        URI dashboard = dashboardUrls.get(id);
+        if (dashboard != null) {
+            Dashboard.builder(dashboard.getHost(), dashboard.getPort()).addTo(transport);
+        }
     }
 
     private void stopServing(MemberId id) {

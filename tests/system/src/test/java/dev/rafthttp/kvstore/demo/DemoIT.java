@@ -4,8 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import dev.rafthttp.kvstore.command.StopSignal;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.net.ConnectException;
 import java.net.Socket;
@@ -16,6 +20,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -80,6 +85,41 @@ class DemoIT {
     }
 
     @Test
+    void shouldKeepDashboardsRunningUnderLightLoad() throws Exception {
+        CompletableFuture<Integer> status = CompletableFuture.supplyAsync(
+                new Demo(new DemoOptions(3, Duration.ofSeconds(2), 64, true, true, SEED), out, stop, TIMEOUT)::run);
+        await().atMost(TIMEOUT).until(() -> text().contains("cluster is still running"));
+        List<String> urls = Pattern.compile("dashboard at (\\S+)")
+                .matcher(text())
+                .results()
+                .map(found -> found.group(1))
+                .distinct()
+                .toList();
+
+        assertThat(urls).hasSize(3).allSatisfy(url -> {
+            long before = await().atMost(TIMEOUT)
+                    .until(() -> raftAt(url), raft -> raft.has("commit"))
+                    .get("commit")
+                    .getAsLong();
+            await().atMost(TIMEOUT)
+                    .until(
+                            () -> raftAt(url),
+                            raft -> raft.has("commit") && raft.get("commit").getAsLong() > before + 10);
+            assertThat(raftAt(url).getAsJsonObject("quorum").toString()).contains("\"voters\":3", "\"assumed\":false");
+        });
+        stop.raise();
+        assertThat(status).succeedsWithin(TIMEOUT).isEqualTo(0);
+    }
+
+    private static JsonObject raftAt(String dashboard) throws IOException {
+        try (InputStream status = URI.create(dashboard + "v1/status").toURL().openStream()) {
+            return JsonParser.parseString(new String(status.readAllBytes(), StandardCharsets.UTF_8))
+                    .getAsJsonObject()
+                    .getAsJsonObject("raft");
+        }
+    }
+
+    @Test
     void shouldFailWhenLeaderElectionTimesOut() {
         assertThat(new Demo(options(false), out, stop, Duration.ZERO).run()).isEqualTo(1);
         assertThat(text()).containsPattern("PROBLEM: .* within 0 s");
@@ -110,7 +150,7 @@ class DemoIT {
     }
 
     private static DemoOptions options(boolean keep) {
-        return new DemoOptions(3, Duration.ofSeconds(2), 64, keep, SEED);
+        return new DemoOptions(3, Duration.ofSeconds(2), 64, keep, false, SEED);
     }
 
     private String text() {

@@ -14,7 +14,7 @@ class KvClusterIT {
         List<URI> urls = new ArrayList<>();
         // Without a reservation, 240 random ports almost certainly include a duplicate.
         for (int i = 0; i < 40; i++) {
-            try (KvCluster cluster = new KvCluster(3, i, true, member -> TransportListener.NONE)) {
+            try (KvCluster cluster = new KvCluster(3, i, true, false, member -> TransportListener.NONE)) {
                 urls.addAll(cluster.peerUrls().values());
                 urls.addAll(cluster.kvUrls().values());
             }

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class KvServerIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-    private final KvCluster cluster = new KvCluster(3, 1, true, member -> TransportListener.NONE);
+    private final KvCluster cluster = new KvCluster(3, 1, true, false, member -> TransportListener.NONE);
     private final HttpClient client = HttpClient.newHttpClient();
 
     @BeforeEach
