@@ -20,6 +20,10 @@
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-dashboard</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-metrics</artifactId>
     </dependency>
     <dependency>
@@ -47,6 +51,7 @@
               <compileSourceRoots>
                 <root>src/main/java</root>
                 <root>@project.basedir@/src/it/shared</root>
+                <root>@project.basedir@/src/it/shared-dashboard</root>
               </compileSourceRoots>
             </configuration>
           </execution>

@@ -51,6 +51,10 @@
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-dashboard</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-metrics</artifactId>
     </dependency>
     <dependency>
@@ -61,7 +65,22 @@
   </dependencies>
 
   <build>
-    <sourceDirectory>@project.basedir@/src/it/shared</sourceDirectory>
     <testSourceDirectory>@project.basedir@/src/it/spring-boot-4/src/test/java</testSourceDirectory>
+    <plugins>
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <compileSourceRoots>
+                <root>@project.basedir@/src/it/shared</root>
+                <root>@project.basedir@/src/it/shared-dashboard</root>
+              </compileSourceRoots>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
   </build>
 </project>

@@ -1,4 +1,5 @@
 module example {
+    requires dev.rafthttp.dashboard;
     requires dev.rafthttp.metrics;
     requires dev.rafthttp.microraft;
     requires dev.rafthttp.microraft.store;

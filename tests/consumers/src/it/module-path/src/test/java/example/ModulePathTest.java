@@ -2,6 +2,7 @@ package example;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
@@ -20,6 +21,13 @@ class ModulePathTest {
     @Test
     void shouldExchangeMessages() throws Exception {
         TwoMembers.exchangeMessages();
+    }
+
+    @Test
+    void shouldServeDashboardWithoutZstd() throws Exception {
+        OneDashboard.showMessage();
+
+        assertThrows(ClassNotFoundException.class, () -> Class.forName("com.github.luben.zstd.Zstd"));
     }
 
     @Test

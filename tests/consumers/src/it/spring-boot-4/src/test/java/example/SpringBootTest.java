@@ -21,8 +21,9 @@ class SpringBootTest {
     @RestController
     static class Application {
         @GetMapping("/exchange")
-        String exchange() throws InterruptedException {
+        String exchange() throws InterruptedException, IOException {
             TwoMembers.exchangeMessages();
+            OneDashboard.showMessage();
             return "exchanged";
         }
     }
