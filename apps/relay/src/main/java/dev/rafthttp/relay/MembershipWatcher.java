@@ -141,8 +141,8 @@ final class MembershipWatcher implements AutoCloseable {
     }
 
     /**
-     * Waits until the cluster lists a member, or a round that began after this call has not found it. A script may refer to
-     * a member as soon as it has added it.
+     * Waits until the cluster lists a member, or a round that began after this call has not found it. A script may
+     * refer to a member as soon as it has added it.
      */
     void awaitListed(MemberId id) {
         long deadline = System.nanoTime() + LISTING_TIMEOUT.toNanos();
@@ -274,8 +274,8 @@ final class MembershipWatcher implements AutoCloseable {
     }
 
     /**
-     * Returns the member that runs at a target instead of its replacement. WIRE: etcd derives the IDs of a new cluster from
-     * its options, so a replacement that starts as a founder takes the ID of the member that it replaces. Blocks.
+     * Returns the member that runs at a target instead of its replacement. WIRE: etcd derives the IDs of a new cluster
+     * from its options, so a replacement that starts as a founder takes the ID of the member that it replaces. Blocks.
      */
     private Optional<MemberId> predecessorAt(RelayMember member, MemberList own) {
         if (own.find(member.id()).isPresent()) {

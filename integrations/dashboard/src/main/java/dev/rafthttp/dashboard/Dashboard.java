@@ -23,8 +23,8 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The dashboard of an embedded transport, with the status API, the metrics and the tap. It has a port of its own, starts
- * and closes with the transport, and is read-only. Thread-safe.
+ * The dashboard of an embedded transport, with the status API, the metrics and the tap. It has a port of its own,
+ * starts and closes with the transport, and is read-only. Thread-safe.
  *
  * <pre>{@code
  * Dashboard.builder("127.0.0.1", 2381).addTo(transportBuilder);
@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The tap discloses the entries, so the dashboard needs a {@linkplain Builder#tokenFile token} beyond loopback, if
  * the peers use mutual TLS, or if the transport is mounted on the application's server. With mutual TLS, it also needs
- * {@linkplain Builder#certificate TLS} beyond loopback. If one of these is missing, the transport's {@code start} throws
- * {@link IllegalArgumentException}, and so does a later {@code mountOn}. If the port cannot be bound, {@code start} throws
- * {@link UncheckedIOException}.
+ * {@linkplain Builder#certificate TLS} beyond loopback. If one of these is missing, the transport's {@code start}
+ * throws {@link IllegalArgumentException}, and so does a later {@code mountOn}. If the port cannot be bound, {@code
+ * start} throws {@link UncheckedIOException}.
  */
 public final class Dashboard {
     private volatile @Nullable DashboardServer server;
@@ -53,7 +53,8 @@ public final class Dashboard {
     }
 
     /**
-     * Returns the URL of the page, with the bound port. If the builder has built several transports, it is the last one's.
+     * Returns the URL of the page, with the bound port. If the builder has built several transports, it is the last
+     * one's.
      *
      * @throws IllegalStateException if the transport is not running
      */
@@ -101,8 +102,8 @@ public final class Dashboard {
         }
 
         /**
-         * Serves {@code https} with a certificate and its unencrypted key, both in PEM files. They are reloaded when they
-         * change.
+         * Serves {@code https} with a certificate and its unencrypted key, both in PEM files. They are reloaded when
+         * they change.
          *
          * @throws IllegalArgumentException if a file is unreadable or invalid
          */
@@ -134,8 +135,8 @@ public final class Dashboard {
         }
 
         /**
-         * Serves {@code http} beyond loopback, although the peers use mutual TLS. Use this if something else encrypts that
-         * traffic, such as a service mesh.
+         * Serves {@code http} beyond loopback, although the peers use mutual TLS. Use this if something else encrypts
+         * that traffic, such as a service mesh.
          */
         public Builder allowPlaintext() {
             allowsPlaintext = true;

@@ -1,4 +1,6 @@
-/** Shows who leads, who lags and why, for an embedded transport. Start with {@link dev.rafthttp.dashboard.Dashboard}. */
+/**
+ * Shows who leads, who lags and why, for an embedded transport. Start with {@link dev.rafthttp.dashboard.Dashboard}.
+ */
 @NullMarked
 package dev.rafthttp.dashboard;
 

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The subset of the {@code GET /v1/status} response that the command uses. Component names match the JSON fields. Only
- * a sidecar or an embedded transport returns {@code member} and {@code peers}; only a relay returns {@code directions}; and only a test
- * cluster's {@code members} have peers.
+ * a sidecar or an embedded transport returns {@code member} and {@code peers}; only a relay returns {@code directions};
+ * and only a test cluster's {@code members} have peers.
  */
 record Status(
         String cluster,

@@ -50,7 +50,9 @@ public record ApiSettings(
         this(ApiHost.PROGRAM, listen, token, tls, Optional.empty(), OWNER_ONLY, List.of());
     }
 
-    /** Returns {@link #MAX_CONNECTIONS}, or less in an application, whose connections have no limit on header fields. */
+    /**
+     * Returns {@link #MAX_CONNECTIONS}, or less in an application, whose connections have no limit on header fields.
+     */
     public int maxConnections() {
         return host == ApiHost.PROGRAM ? MAX_CONNECTIONS : Math.min(MAX_CONNECTIONS, MAX_APPLICATION_CONNECTIONS);
     }

@@ -44,7 +44,9 @@ public final class Diagnosis {
     /** How long memory pressure must last before it is reported. Raft recovers from shorter bursts on its own. */
     private static final Duration SUSTAINED_PRESSURE = Duration.ofSeconds(3);
 
-    /** Matches the ID in a cause such as "peer 8e9e05c52164694d cannot be reached", but none in a path or after a name. */
+    /**
+     * Matches the ID in a cause such as "peer 8e9e05c52164694d cannot be reached", but none in a path or after a name.
+     */
     private static final Pattern MENTIONED_ID =
             Pattern.compile("(?<=\\b(?:peer|member) )[1-9a-f][0-9a-f]{0,15}(?![\\w-]| \\([0-9a-f]+\\))");
 

@@ -56,7 +56,9 @@ public final class SendFailures implements TransportListener {
         return new History(peer);
     }
 
-    /** Returns a listener that passes the transport's snapshot results to {@link #snapshotEnded}. A sidecar knows more. */
+    /**
+     * Returns a listener that passes the transport's snapshot results to {@link #snapshotEnded}. A sidecar knows more.
+     */
     public TransportListener snapshotResults() {
         return peer -> new InternalListener() {
             @Override

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ObservedSnapshot {
     /**
-     * How long a snapshot may go without data before it has ended. A transfer reports its progress once per second, and a
-     * receiver repeats a request for a chunk after a few seconds.
+     * How long a snapshot may go without data before it has ended. A transfer reports its progress once per second, and
+     * a receiver repeats a request for a chunk after a few seconds.
      */
     private static final long DATA_TIMEOUT = TimeUnit.SECONDS.toNanos(5);
 
@@ -168,8 +168,8 @@ hasData = true;
     }
 
     /**
-     * Records the receiver's acknowledgement of the log up to an index, and returns whether that ends the snapshot. WIRE:
-     * the snapshot's own index proves nothing, because MicroRaft requests each chunk with it.
+     * Records the receiver's acknowledgement of the log up to an index, and returns whether that ends the snapshot.
+     * WIRE: the snapshot's own index proves nothing, because MicroRaft requests each chunk with it.
      */
     synchronized boolean acknowledge(long index) {
         if (Long.compareUnsigned(index, key.index) <= 0) {

@@ -35,7 +35,9 @@ final class Snapshots {
     /** The number of snapshots to track. A member that recovers may need one for each group. */
     private static final int MAX_TRACKED = 1024;
 
-    /** The number of ended snapshots in the status, with and without failures each. The dashboard polls it every second. */
+    /**
+     * The number of ended snapshots in the status, with and without failures each. The dashboard polls it every second.
+     */
     private static final int MAX_ENDED = 32;
 
     private final LongSupplier clock;

@@ -101,7 +101,7 @@ function isMirror(outage, all) {
 export function showEvents(parent, cluster) {
   const { raft, nameOf, plain } = cluster;
   const { outages } = raft;
-  const isRedundant = (event) =>  outages.some((outage) => isPartOf(event, outage));
+  const isRedundant = (event) => outages.some((outage) => isPartOf(event, outage));
   const newest = new Map();
   for (const event of recent.filter((each) => !isRedundant(each))) {
     if (!newest.has(event.key)) {

@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rafthttp.kvstore.command.StopSignal;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Jvm;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -18,6 +20,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -25,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class DemoIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -85,7 +89,7 @@ class DemoIT {
     }
 
     @Test
-    void shouldKeepDashboardsRunningUnderLightLoad() throws Exception {
+    void shouldKeepDashboardsRunningUnderLightLoad(@TempDir Path directory) throws Exception {
         CompletableFuture<Integer> status = CompletableFuture.supplyAsync(
                 new Demo(new DemoOptions(3, Duration.ofSeconds(2), 64, true, true, SEED), out, stop, TIMEOUT)::run);
         await().atMost(TIMEOUT).until(() -> text().contains("cluster is still running"));
@@ -107,6 +111,12 @@ class DemoIT {
                             raft -> raft.has("commit") && raft.get("commit").getAsLong() > before + 10);
             assertThat(raftAt(url).getAsJsonObject("quorum").toString()).contains("\"voters\":3", "\"assumed\":false");
         });
+        assertThat(Jvm.rafthttp(List.of("status", "--node", urls.get(0))).run().output())
+                .contains("seen by member 1", "3 voters");
+        try (ChildProcess tap = Jvm.rafthttp(List.of("tap", "--node", urls.get(0), "--type", "MsgApp"))
+                .start(directory.resolve("tap.log"))) {
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(tap.output()).containsPattern("\\d → \\d +MsgApp"));
+        }
         stop.raise();
         assertThat(status).succeedsWithin(TIMEOUT).isEqualTo(0);
     }
