@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -198,6 +199,7 @@ public final class SnapshotSender {
         private final Consumer<SnapshotProgress> onProgress;
         private final @Nullable Incarnation addressee = peer.identity().incarnation();
         private final CompletableFuture<Void> outcome = new CompletableFuture<>();
+        private final AtomicBoolean isFinished = new AtomicBoolean();
 
         @GuardedBy("this") private @Nullable SnapshotTransfer transfer;
 
@@ -344,7 +346,11 @@ public final class SnapshotSender {
             finish(() -> outcome.completeExceptionally(cause));
         }
 
+        /** Only the first call counts, because a snapshot can be ended repeatedly, and while it is starting. */
         private void finish(Runnable completion) {
+            if (isFinished.getAndSet(true)) {
+                return;
+            }
             synchronized (running) {
                 queued.remove(this);
             }

@@ -49,9 +49,13 @@ class WholeSnapshotTest {
             environment, peer, new SnapshotRateLimiter(environment.config(), member.scheduler), new NoRequests());
     private final List<SnapshotProgress> progress = new ArrayList<>();
 
-    private static final class NoRequests implements SnapshotClient {
+    /** Completes when a snapshot has left the queue, but has no transfer yet. */
+    private final CompletableFuture<Void> starting = new CompletableFuture<>();
+
+    private final class NoRequests implements SnapshotClient {
         @Override
         public boolean isRunning() {
+            starting.complete(null);
             return true;
         }
 
@@ -63,6 +67,35 @@ class WholeSnapshotTest {
         @Override
         public SnapshotTransfer post(BodyWriter body, SnapshotDelivery delivery) {
             throw new AssertionError("unexpected separate data");
+        }
+    }
+
+    private static final class CancelingSource implements SnapshotSource {
+        private final CompletableFuture<Void> canceled;
+        private int closes;
+
+        CancelingSource(CompletableFuture<Void> canceled) {
+            this.canceled = canceled;
+        }
+
+        @Override
+        public long size() {
+            return 0;
+        }
+
+        @Override
+        public int read(long position, ByteBuffer target) {
+            return -1;
+        }
+
+        @Override
+        public void cancelWith(Runnable cancel) {
+            canceled.thenRun(cancel);
+        }
+
+        @Override
+        public void close() {
+            closes++;
         }
     }
 
@@ -111,25 +144,7 @@ class WholeSnapshotTest {
     @Test
     void shouldAbortPostWhenSourceCancels() {
         CompletableFuture<Void> canceled = new CompletableFuture<>();
-        CompletableFuture<Void> outcome = send(new SnapshotSource() {
-            @Override
-            public long size() {
-                return 0;
-            }
-
-            @Override
-            public int read(long position, ByteBuffer target) {
-                return -1;
-            }
-
-            @Override
-            public void cancelWith(Runnable cancel) {
-                canceled.thenRun(cancel);
-            }
-
-            @Override
-            public void close() {}
-        });
+        CompletableFuture<Void> outcome = send(new CancelingSource(canceled));
         List<Throwable> aborts = new ArrayList<>();
         poster.outcome(0).abortable(aborts::add);
 
@@ -138,6 +153,14 @@ class WholeSnapshotTest {
 
         assertThat(aborts).hasSize(1);
         assertFailed(outcome, "was canceled");
+    }
+
+    @Test
+    void shouldCloseSourceOnceWhenItCancelsWhileTransferStarts() {
+        CancelingSource source = new CancelingSource(starting);
+
+        assertFailed(send(source), "was canceled");
+        assertThat(source.closes).isOne();
     }
 
     @Test
