@@ -1,7 +1,4 @@
-/**
- * The HTTP API behind {@code dev.rafthttp.dashboard}. It has no public API. It is open so that Gson can read its
- * records.
- */
+// The HTTP API behind dev.rafthttp.dashboard. It has no public API, and is open so that Gson can read its records.
 open module dev.rafthttp.admin {
     requires transitive dev.rafthttp.metrics;
     requires transitive dev.rafthttp.server;

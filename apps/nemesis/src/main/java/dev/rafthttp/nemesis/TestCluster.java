@@ -28,7 +28,6 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.Sidecar;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.peers.NodePeer;
-import dev.rafthttp.transport.JettyRaftTransport;
 import io.prometheus.metrics.model.registry.Collector;
 import java.io.IOException;
 import java.net.URI;
@@ -264,16 +263,6 @@ public final class TestCluster implements AutoCloseable {
         @Override
         public Map<String, Executor> threads() {
             return Map.of();
-        }
-
-        @Override
-        public Optional<String> notReady() {
-            return Optional.empty();
-        }
-
-        @Override
-        public Optional<JettyRaftTransport> snapshotSender() {
-            return Optional.empty();
         }
     }
 }

@@ -15,7 +15,6 @@ import dev.rafthttp.admin.member.SendFailures;
 import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.internal.server.TransportInternals;
-import dev.rafthttp.transport.JettyRaftTransport;
 import io.prometheus.metrics.model.registry.Collector;
 import java.util.List;
 import java.util.Map;
@@ -80,17 +79,6 @@ record MemberStatus(TransportInternals transport, Instruments instruments, SendF
     @Override
     public Map<String, Executor> threads() {
         return transport.threads();
-    }
-
-    @Override
-    public Optional<String> notReady() {
-        return Optional.empty();
-    }
-
-    /** The dashboard is read-only. */
-    @Override
-    public Optional<JettyRaftTransport> snapshotSender() {
-        return Optional.empty();
     }
 
     @Override

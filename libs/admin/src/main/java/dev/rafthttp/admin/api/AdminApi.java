@@ -67,10 +67,14 @@ public final class AdminApi implements AutoCloseable {
         Map<String, Executor> threads();
 
         /** Returns the reason why the service is not ready, if any. Shutdown is reported separately. */
-        Optional<String> notReady();
+        default Optional<String> notReady() {
+            return Optional.empty();
+        }
 
         /** Returns the transport whose snapshot rate limit can be changed through the API, if any. */
-        Optional<JettyRaftTransport> snapshotSender();
+        default Optional<JettyRaftTransport> snapshotSender() {
+            return Optional.empty();
+        }
     }
 
     /**

@@ -26,7 +26,7 @@ public record Instruments(
         return of(self, MemoryBudget.ofProcess());
     }
 
-    /** @param budget is charged for the messages that wait for a reader of the tap */
+    /** Creates instruments whose tap charges a budget for the messages that wait for a reader. */
     public static Instruments of(Optional<MemberId> self, MemoryBudget budget) {
         return new Instruments(
                 self.isEmpty(),

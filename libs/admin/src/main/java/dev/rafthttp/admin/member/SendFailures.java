@@ -74,7 +74,7 @@ public final class SendFailures implements TransportListener {
         };
     }
 
-    /** @param error the cause of the failure, or the empty string */
+    /** Records a snapshot's result. {@code error} is the cause of the failure, or the empty string. */
     public void snapshotEnded(MemberId peer, long group, String error) {
         History history = peers.get(peer);
         if (history != null) {

@@ -36,7 +36,7 @@ final class ObservedSnapshot {
 
     private static final Set<String> RESULTS = Set.of("finished", "delivered", "failed");
 
-    private final Key key;
+    private final SnapshotId key;
     private final Instant started;
     private final long startedAt;
 
@@ -50,9 +50,9 @@ final class ObservedSnapshot {
     @GuardedBy("this") private long changedAt;
 
     /** When data first moved, or -1. A leader may offer a snapshot for as long as its member is down. */
-@GuardedBy("this") private long firstDataAt = -1;
+    @GuardedBy("this") private long firstDataAt = -1;
 
-@GuardedBy("this") private long dataAt;
+    @GuardedBy("this") private long dataAt;
 
     /** Whether data has moved since the last failure. */
     @GuardedBy("this") private boolean hasData;
@@ -60,14 +60,14 @@ final class ObservedSnapshot {
     @GuardedBy("this") private boolean isAcknowledged;
 
     /** What identifies a snapshot. */
-    record Key(MemberId to, long group, long term, long index) {
-        static Key of(MemberId to, Envelope snapshot) {
+    record SnapshotId(MemberId to, long group, long term, long index) {
+        static SnapshotId of(MemberId to, Envelope snapshot) {
             SnapshotMetadata metadata = snapshot.message().getSnapshot().getMetadata();
-            return new Key(to, snapshot.group(), metadata.getTerm(), metadata.getIndex());
+            return new SnapshotId(to, snapshot.group(), metadata.getTerm(), metadata.getIndex());
         }
 
-        static Key of(MemberId to, SnapshotProgress transfer) {
-            return new Key(to, transfer.group(), transfer.term(), transfer.index());
+        static SnapshotId of(MemberId to, SnapshotProgress transfer) {
+            return new SnapshotId(to, transfer.group(), transfer.term(), transfer.index());
         }
     }
 
@@ -94,14 +94,14 @@ final class ObservedSnapshot {
         }
     }
 
-    ObservedSnapshot(Key key, long now) {
+    ObservedSnapshot(SnapshotId key, long now) {
         this.key = key;
         this.started = Instant.now();
         this.startedAt = now;
         this.changedAt = now;
     }
 
-    Key key() {
+    SnapshotId key() {
         return key;
     }
 
@@ -158,9 +158,9 @@ final class ObservedSnapshot {
 
     @GuardedBy("this") private void dataMoved(long now) {
         if (firstDataAt < 0) {
-firstDataAt = now;
-}
-hasData = true;
+            firstDataAt = now;
+        }
+        hasData = true;
         dataAt = now;
         if (!isAcknowledged) {
             changedAt = now;
@@ -212,7 +212,8 @@ hasData = true;
         // The size of a snapshot in chunks is unknown.
         Optional<SnapshotProgress> whole =
                 current.stream().findFirst().filter(any -> !hasEnded && current.size() == 1 && tally.delivered == 0);
-        long average = (long) (1e9 * bytes / Math.max(TimeUnit.SECONDS.toNanos(1), now - Math.max(startedAt, firstDataAt)));
+        long average =
+                (long) (1e9 * bytes / Math.max(TimeUnit.SECONDS.toNanos(1), now - Math.max(startedAt, firstDataAt)));
         return new RaftStatus.Snapshot(
                 key.to,
                 List.copyOf(from),

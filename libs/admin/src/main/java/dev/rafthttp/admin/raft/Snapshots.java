@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotProgress;
-import dev.rafthttp.admin.raft.ObservedSnapshot.Key;
+import dev.rafthttp.admin.raft.ObservedSnapshot.SnapshotId;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.raftpb.Message;
@@ -47,7 +47,7 @@ final class Snapshots {
     /** The least recently active first. */
     @GuardedBy("this") private final Set<ObservedSnapshot> all = new LinkedHashSet<>();
 
-    @GuardedBy("this") private final Map<Key, ObservedSnapshot> latest = new HashMap<>();
+    @GuardedBy("this") private final Map<SnapshotId, ObservedSnapshot> latest = new HashMap<>();
 
     /** The transfers in progress between a local transport and its peer. */
     private record Source(MemberId member, MemberId peer, Supplier<List<SnapshotProgress>> transfers) {}
@@ -58,7 +58,7 @@ final class Snapshots {
         this.onActivity = onActivity;
     }
 
-    private synchronized ObservedSnapshot track(Key key) {
+    private synchronized ObservedSnapshot track(SnapshotId key) {
         long now = clock.getAsLong();
         ObservedSnapshot snapshot = latest.compute(
                 key, (any, known) -> known == null || known.isOver(now) ? new ObservedSnapshot(key, now) : known);
@@ -72,7 +72,7 @@ final class Snapshots {
         return snapshot;
     }
 
-    private ObservedSnapshot active(Key key) {
+    private ObservedSnapshot active(SnapshotId key) {
         ObservedSnapshot snapshot = track(key);
         onActivity.accept(snapshot);
         return snapshot;
@@ -86,7 +86,7 @@ final class Snapshots {
     }
 
     void failed(MemberId from, Envelope snapshot, String error) {
-        track(Key.of(snapshot.peer(), snapshot)).failed(from, true, error, clock.getAsLong());
+        track(SnapshotId.of(snapshot.peer(), snapshot)).failed(from, true, error, clock.getAsLong());
     }
 
     /**
@@ -100,11 +100,11 @@ final class Snapshots {
 
     /** Returns the snapshots in progress, and then those that have ended. Each part is ordered newest first. */
     List<RaftStatus.Snapshot> status() {
-        Map<Key, Map<MemberId, List<SnapshotProgress>>> inFlight = new HashMap<>();
+        Map<SnapshotId, Map<MemberId, List<SnapshotProgress>>> inFlight = new HashMap<>();
         for (Source source : sources.values()) {
             for (SnapshotProgress transfer : source.transfers.get()) {
                 inFlight.computeIfAbsent(
-                                Key.of(transfer.outbound() ? source.peer : source.member, transfer),
+                                SnapshotId.of(transfer.outbound() ? source.peer : source.member, transfer),
                                 any -> new HashMap<>())
                         .computeIfAbsent(transfer.outbound() ? source.member : source.peer, any -> new ArrayList<>())
                         .add(transfer);
@@ -150,7 +150,7 @@ final class Snapshots {
         }
 
         private ObservedSnapshot of(SnapshotProgress transfer) {
-            return active(Key.of(transfer.outbound() ? peer : member, transfer));
+            return active(SnapshotId.of(transfer.outbound() ? peer : member, transfer));
         }
 
         @Override
@@ -172,7 +172,7 @@ final class Snapshots {
             if (event instanceof InternalEvent.SnapshotProgressed progressed) {
                 progressed(progressed.progress());
             } else if (event instanceof InternalEvent.Posted post && post.dataBytes() > 0) {
-                active(Key.of(peer, post.envelope())).uploaded(member, post.dataBytes(), clock.getAsLong());
+                active(SnapshotId.of(peer, post.envelope())).uploaded(member, post.dataBytes(), clock.getAsLong());
             } else if (event instanceof InternalEvent.SnapshotReported result) {
                 result.failure()
                         .ifPresentOrElse(
@@ -200,7 +200,7 @@ final class Snapshots {
         private void delivered(MemberId from, MemberId to, Envelope snapshot) {
             Message message = snapshot.message();
             boolean carriesData = !message.getSnapshot().getData().isEmpty();
-            active(Key.of(to, snapshot))
+            active(SnapshotId.of(to, snapshot))
                     .delivered(from, from.equals(member), message.getSerializedSize(), carriesData, clock.getAsLong());
         }
     }
