@@ -18,6 +18,7 @@ import dev.rafthttp.internal.protocol.Extensions;
 import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.protocol.StreamLimits;
 import dev.rafthttp.internal.server.TransportInternals;
+import dev.rafthttp.internal.server.TransportObserver;
 import dev.rafthttp.internal.snapshot.receive.StagedSnapshot;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import dev.rafthttp.internal.snapshot.send.GuardedSource;
@@ -67,6 +68,7 @@ class DependenciesTest {
                                 StreamLimits.class))
                         .and(not(belongToAnyOf(
                                 TransportInternals.class,
+                                TransportObserver.class,
                                 PeerControl.class,
                                 RaftReports.class,
                                 GuardedSource.class,
