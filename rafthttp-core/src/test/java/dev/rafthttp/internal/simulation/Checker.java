@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -76,7 +75,7 @@ final class Checker {
     private final Map<List<Object>, Long> nextIndex = new HashMap<>();
     private final Map<List<MemberId>, AtomicInteger> droppedFromBacklogs = new HashMap<>();
     private final Set<Link> changed = new LinkedHashSet<>();
-    private final Set<String> seen = new HashSet<>();
+    private final Map<String, Long> seen = new HashMap<>();
 
     Checker(World world) {
         this.world = world;
@@ -245,12 +244,12 @@ final class Checker {
         }
     }
 
-    /** Records that a scenario occurred, so that tests can assert that the simulation covers it. */
+    /** Counts an occurrence of a scenario, so that tests can assert that the simulation covers it. */
     void saw(String scenario) {
-        seen.add(scenario);
+        seen.merge(scenario, 1L, Long::sum);
     }
 
-    Set<String> seen() {
+    Map<String, Long> seen() {
         return seen;
     }
 }

@@ -124,6 +124,7 @@ final class Link implements PeerListener {
 
     private void offered(Message message) {
         offered++;
+        checker.saw("offered");
         unaccounted += countOf(message.getType());
         checker.changed(this);
     }
@@ -131,6 +132,7 @@ final class Link implements PeerListener {
     /** Records that a message was delivered to the receiver's Raft. */
     void arrived(Message message) {
         arrived++;
+        checker.saw("arrived");
         unaccounted -= countOf(message.getType());
     }
 

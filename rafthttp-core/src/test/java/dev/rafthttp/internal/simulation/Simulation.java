@@ -74,8 +74,8 @@ final class Simulation {
     /** The dialect for each pair of members, keyed by a bit mask of the two member IDs. */
     private final Map<Long, Dialect> dialects = new HashMap<>();
 
-    /** The fingerprint of a run and the scenarios that it covered. */
-    record Result(long fingerprint, Set<String> seen) {}
+    /** The fingerprint of a run and how often each scenario occurred. */
+    record Result(long fingerprint, Map<String, Long> seen) {}
 
     private Simulation(long seed) {
         world = new World(seed);

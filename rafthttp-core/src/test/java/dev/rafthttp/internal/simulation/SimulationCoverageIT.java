@@ -24,7 +24,7 @@ class SimulationCoverageIT {
         Set<String> seen = new TreeSet<>();
 
         LongStream.range(0, SEEDS)
-                .forEach(seed -> seen.addAll(Simulation.run(seed).seen()));
+                .forEach(seed -> seen.addAll(Simulation.run(seed).seen().keySet()));
 
         assertThat(seen)
                 .as("covered scenarios")

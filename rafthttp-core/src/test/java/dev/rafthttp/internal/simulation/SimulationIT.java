@@ -1,6 +1,8 @@
 package dev.rafthttp.internal.simulation;
 
 import dev.rafthttp.testkit.Seed;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AutoClose;
@@ -9,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Runs many simulations in parallel. {@code -Dsimulation.seeds} sets the number of runs, and {@code -Drafthttp.seed}
- * sets the first seed.
+ * Runs many simulations in parallel, and prints how often each scenario occurred. {@code -Dsimulation.seeds} sets the
+ * number of runs, and {@code -Drafthttp.seed} sets the first seed.
  */
 @Tag("simulation")
 class SimulationIT {
@@ -19,6 +21,8 @@ class SimulationIT {
     @SuppressWarnings("unused")
     private final AutoCloseable log = Simulation.watchLog(false);
 
+    private final Map<String, Long> totals = new ConcurrentSkipListMap<>();
+
     @Test
     @Timeout(value = 2, unit = TimeUnit.HOURS)
     void shouldUpholdGuaranteesForAllSeeds() {
@@ -26,10 +30,16 @@ class SimulationIT {
         LongStream.range(first, first + Long.getLong("simulation.seeds", 100_000))
                 .parallel()
                 .forEach(seed -> {
-                    Simulation.run(seed);
+                    add("faults", Simulation.run(seed));
                     if (seed % 20 == 0) {
-                        Simulation.runOverWan(seed);
+                        add("WAN", Simulation.runOverWan(seed));
                     }
                 });
+        totals.forEach((name, total) -> System.out.println("total: " + name + ": " + total));
+    }
+
+    private void add(String kind, Simulation.Result run) {
+        totals.merge(kind + ", runs", 1L, Long::sum);
+        run.seen().forEach((scenario, count) -> totals.merge(kind + ", " + scenario, count, Long::sum));
     }
 }
