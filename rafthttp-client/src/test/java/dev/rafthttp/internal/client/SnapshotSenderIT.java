@@ -164,7 +164,7 @@ class SnapshotSenderIT {
     @Test
     @ExpectedErrors("OutOfMemoryError: simulated")
     void shouldReportFailureWhenSendThrowsOutOfMemoryError() throws Exception {
-        RelayHooks coupler = new RelayHooks() {
+        RelayHooks hooks = new RelayHooks() {
             @Override
             public boolean isAutoDial() {
                 return false;
@@ -176,7 +176,7 @@ class SnapshotSenderIT {
             }
         };
         TestSnapshotData snapshotData = TestSnapshotData.of(10);
-        try (TransportRuntime runtime = new TransportRuntime(config().build(), reports, List.of(), coupler)) {
+        try (TransportRuntime runtime = new TransportRuntime(config().build(), reports, List.of(), hooks)) {
             runtime.start();
             manager = new SendingTransport(runtime);
             manager.addPeer(REMOTE, List.of(peer.url()));

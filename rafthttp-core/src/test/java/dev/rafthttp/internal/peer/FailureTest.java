@@ -89,7 +89,7 @@ class FailureTest {
                 }));
     }
 
-    private Peer peer(PeerListener metrics, RelayHooks coupler, Executor executor) {
+    private Peer peer(PeerListener metrics, RelayHooks hooks, Executor executor) {
         PeerEnvironment defaults = fixture.environment();
         PeerEnvironment environment = new PeerEnvironment(
                 defaults.config(),
@@ -98,7 +98,7 @@ class FailureTest {
                 executor,
                 new Random(1),
                 List.of(id -> metrics),
-                coupler);
+                hooks);
         return new Peer(environment, PeerHarness.ID, List.of(PeerHarness.URL), Dialect.PUSH, false, poster);
     }
 
@@ -151,13 +151,13 @@ class FailureTest {
     @FieldSource("FAILURES")
     void shouldCloseStreamWhenReadabilityCheckThrows(Throwable failure) {
         RelayHooks broken = throwing(RelayHooks.class, failure);
-        RelayHooks coupler = new RelayHooks() {
+        RelayHooks hooks = new RelayHooks() {
             @Override
             public CompletionStage<Void> whenReadable(MemberId id, StreamType type) {
                 return broken.whenReadable(id, type);
             }
         };
-        Peer peer = peer(fixture.metrics, coupler, fixture.executor);
+        Peer peer = peer(fixture.metrics, hooks, fixture.executor);
         List<Throwable> causes = new ArrayList<>();
 
         peer.streams()

@@ -26,7 +26,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
-/** Tests the order of coupler callbacks for an inbound stream. */
+/** Tests the order of the calls to the relay hooks for an inbound stream. */
 class StreamEventsTest {
     private static final PeerUnreachableException CUT = new PeerUnreachableException("cut");
 
@@ -46,7 +46,7 @@ class StreamEventsTest {
                 events.add("closed: " + stream.cause().getMessage());
             }
         };
-        RelayHooks coupler = new RelayHooks() {
+        RelayHooks hooks = new RelayHooks() {
             @Override
             public CompletionStage<Void> whenReadable(MemberId peer, StreamType type) {
                 return readable;
@@ -59,7 +59,7 @@ class StreamEventsTest {
                 fixture.executor,
                 new Random(1),
                 List.of(id -> listener, fixture.metrics),
-                coupler);
+                hooks);
         return new Peer(
                 environment, PeerHarness.ID, List.of(PeerHarness.URL), Dialect.PUSH, false, new ScriptedPoster());
     }
@@ -70,7 +70,7 @@ class StreamEventsTest {
     }
 
     @Test
-    void shouldWaitForCouplerBeforeReadingStream() {
+    void shouldWaitForRelayBeforeReadingStream() {
         readable = new CompletableFuture<>();
         InboundStream connection = new InboundStream() {
             @Override

@@ -118,14 +118,14 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
 
     /** Creates a member whose peers use the given dialect. */
     ReceivingMember(
-            MemberId id, MemberId peer, Dialect dialect, RelayHooks coupler, UnaryOperator<TestConfig> configured) {
+            MemberId id, MemberId peer, Dialect dialect, RelayHooks hooks, UnaryOperator<TestConfig> configured) {
         this.dialect = dialect;
         TransportConfig config = configured
                 .apply(TestConfig.withLongTimeouts(id, new ClusterId(0xcafe)))
                 .build();
         received = config.memory();
-        TransportListener streams = coupler instanceof TransportListener listener ? listener : TransportListener.NONE;
-        runtime = new TransportRuntime(config, this, List.of(streams, new Metrics()), coupler);
+        TransportListener streams = hooks instanceof TransportListener listener ? listener : TransportListener.NONE;
+        runtime = new TransportRuntime(config, this, List.of(streams, new Metrics()), hooks);
         environment = runtime.environment();
         runtime.start();
         addPeer(peer);

@@ -33,14 +33,14 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests stream requests that a coupler accepts or rejects asynchronously. */
+/** Tests stream requests that a relay accepts or rejects asynchronously. */
 class StreamServletRelayTest {
-    private final Coupler coupler = new Coupler();
+    private final Hooks hooks = new Hooks();
     private final ReceivingMember member =
-            new ReceivingMember(ReceivingMember.ID, ReceivingMember.PEER, Dialect.ETCD, coupler, builder -> builder);
+            new ReceivingMember(ReceivingMember.ID, ReceivingMember.PEER, Dialect.ETCD, hooks, builder -> builder);
 
     /** Queues stream requests for the test, and records events. */
-    private static final class Coupler implements RelayHooks, TransportListener, PeerListener {
+    private static final class Hooks implements RelayHooks, TransportListener, PeerListener {
         private final BlockingQueue<StreamRequest> requests = new LinkedBlockingQueue<>();
         private final List<String> events = new CopyOnWriteArrayList<>();
         private volatile @Nullable Error failure;
@@ -86,7 +86,7 @@ class StreamServletRelayTest {
     }
 
     private void awaitEvents(String... events) {
-        await().untilAsserted(() -> assertThat(coupler.events).containsExactly(events));
+        await().untilAsserted(() -> assertThat(hooks.events).containsExactly(events));
     }
 
     private Peer peer() {
@@ -100,9 +100,9 @@ class StreamServletRelayTest {
     }
 
     @Test
-    void shouldDeferResponseUntilCouplerAccepts() throws Exception {
+    void shouldDeferResponseUntilRelayAccepts() throws Exception {
         try (DialingPeer reader = requestStream(StreamType.MSGAPP)) {
-            RelayHooks.StreamRequest request = coupler.next();
+            RelayHooks.StreamRequest request = hooks.next();
             await().during(Duration.ofMillis(300)).until(() -> !reader.hasResponse());
             assertThat(peer().streams().isAttached(StreamType.MSGAPP)).isFalse();
 
@@ -114,9 +114,9 @@ class StreamServletRelayTest {
     }
 
     @Test
-    void shouldSendCustomResponseWhenCouplerRejects() throws Exception {
+    void shouldSendCustomResponseWhenRelayRejects() throws Exception {
         try (DialingPeer reader = requestStream(StreamType.MESSAGE)) {
-            coupler.next().reject(new CustomResponse(410, Map.of("X-Why", List.of("test")), "gone\n", new Exception()));
+            hooks.next().reject(new CustomResponse(410, Map.of("X-Why", List.of("test")), "gone\n", new Exception()));
 
             Response response = reader.readResponse();
             assertThat(response.status()).isEqualTo(410);
@@ -131,8 +131,8 @@ class StreamServletRelayTest {
     void shouldAbortConnectionWhenAcceptRunsOutOfMemory() throws Exception {
         Error failure = new OutOfMemoryError("injected");
         try (DialingPeer reader = requestStream(StreamType.MSGAPP)) {
-            RelayHooks.StreamRequest request = coupler.next();
-            coupler.failure = failure;
+            RelayHooks.StreamRequest request = hooks.next();
+            hooks.failure = failure;
 
             assertThatThrownBy(request::accept).isSameAs(failure);
 
@@ -143,7 +143,7 @@ class StreamServletRelayTest {
     @Test
     void shouldIgnoreAllButFirstDecision() throws Exception {
         try (DialingPeer reader = requestStream(StreamType.MESSAGE)) {
-            RelayHooks.StreamRequest request = coupler.next();
+            RelayHooks.StreamRequest request = hooks.next();
             request.accept();
             request.reject(CustomResponse.abort(new PeerUnreachableException("too late")));
             request.accept();
@@ -154,9 +154,9 @@ class StreamServletRelayTest {
     }
 
     @Test
-    void shouldNotifyCouplerOnceWhenStreamIsClosedRepeatedly() throws Exception {
+    void shouldNotifyRelayOnceWhenStreamIsClosedRepeatedly() throws Exception {
         try (DialingPeer reader = requestStream(StreamType.MESSAGE)) {
-            coupler.next().accept();
+            hooks.next().accept();
             assertThat(reader.readHeaders().status()).isEqualTo(200);
             awaitEvents("requested message OUTBOUND", "opened message OUTBOUND");
 
@@ -176,10 +176,10 @@ class StreamServletRelayTest {
     @Test
     void shouldReportCloseBeforeOpenWhenStreamIsReplaced() throws Exception {
         try (DialingPeer older = requestStream(StreamType.MESSAGE)) {
-            coupler.next().accept();
+            hooks.next().accept();
             awaitEvents("requested message OUTBOUND", "opened message OUTBOUND");
             try (DialingPeer newer = requestStream(StreamType.MESSAGE)) {
-                coupler.next().accept();
+                hooks.next().accept();
 
                 assertThat(newer.readHeaders().status()).isEqualTo(200);
                 older.readHeaders();
@@ -197,14 +197,14 @@ class StreamServletRelayTest {
     @Test
     void shouldCloseStreamAcceptedAfterClientDisconnects() throws Exception {
         requestStream(StreamType.MESSAGE).close();
-        RelayHooks.StreamRequest request = coupler.next();
+        RelayHooks.StreamRequest request = hooks.next();
 
         request.accept();
 
         await().until(() -> {
             peer().send(Envelope.of(new Frames(StreamType.MESSAGE)
                     .message(1).toBuilder().setTo(ReceivingMember.PEER.value()).build()));
-            return coupler.events.contains("closed message OUTBOUND");
+            return hooks.events.contains("closed message OUTBOUND");
         });
         awaitEvents("requested message OUTBOUND", "opened message OUTBOUND", "closed message OUTBOUND");
         await().until(() -> member.connections() == 0);
@@ -213,10 +213,10 @@ class StreamServletRelayTest {
     @Test
     void shouldReportPushStreamLifecycle() throws Exception {
         try (ReceivingMember pushedTo = new ReceivingMember(
-                        ReceivingMember.ID, ReceivingMember.PEER, Dialect.PUSH, coupler, builder -> builder);
+                        ReceivingMember.ID, ReceivingMember.PEER, Dialect.PUSH, hooks, builder -> builder);
                 DialingPeer writer = new DialingPeer(pushedTo.url())) {
             writer.send(Request.stream(StreamType.MESSAGE).bytes());
-            coupler.next().accept();
+            hooks.next().accept();
             assertThat(writer.readHeaders().status()).isEqualTo(100);
             assertThat(writer.readHeaders().status()).isEqualTo(200);
             writer.sendChunk(new Frames(StreamType.MESSAGE).linkHeartbeats(1));
@@ -226,12 +226,12 @@ class StreamServletRelayTest {
     }
 
     @Test
-    void shouldRejectRemovedPeerWithoutCallingCoupler() throws Exception {
+    void shouldRejectRemovedPeerWithoutCallingRelay() throws Exception {
         member.removed.add(ReceivingMember.PEER);
 
         assertThat(DialingPeer.exchange(member, Request.pull(StreamType.MESSAGE), new byte[0])
                         .status())
                 .isEqualTo(410);
-        assertThat(coupler.events).isEmpty();
+        assertThat(hooks.events).isEmpty();
     }
 }

@@ -70,29 +70,29 @@ class CouplingsTest {
     private enum LateEvent {
         REFUSED {
             @Override
-            void fire(Couplings.ProxyHooks coupler) {
-                coupler.forPeer(Relays.B).onEvent(new PeerEvent.DialFailed(StreamType.MESSAGE, REMOVED, false));
+            void fire(Couplings.ProxyHooks hooks) {
+                hooks.forPeer(Relays.B).onEvent(new PeerEvent.DialFailed(StreamType.MESSAGE, REMOVED, false));
             }
         },
         CLOSED {
             @Override
-            void fire(Couplings.ProxyHooks coupler) {
-                coupler.forPeer(Relays.B)
+            void fire(Couplings.ProxyHooks hooks) {
+                hooks.forPeer(Relays.B)
                         .onEvent(new PeerEvent.StreamClosed(
                                 StreamType.MESSAGE, Direction.OUTBOUND, REMOVED, StreamEnd.LOST));
             }
         },
         OPENED {
             @Override
-            void fire(Couplings.ProxyHooks coupler) {
-                coupler.forPeer(Relays.B).onEvent(new PeerEvent.StreamOpened(StreamType.MESSAGE, Direction.OUTBOUND));
-                coupler.forPeer(Relays.B)
+            void fire(Couplings.ProxyHooks hooks) {
+                hooks.forPeer(Relays.B).onEvent(new PeerEvent.StreamOpened(StreamType.MESSAGE, Direction.OUTBOUND));
+                hooks.forPeer(Relays.B)
                         .onEvent(new PeerEvent.StreamClosed(
                                 StreamType.MESSAGE, Direction.OUTBOUND, REMOVED, StreamEnd.LOST));
             }
         };
 
-        abstract void fire(Couplings.ProxyHooks coupler);
+        abstract void fire(Couplings.ProxyHooks hooks);
     }
 
     @ParameterizedTest

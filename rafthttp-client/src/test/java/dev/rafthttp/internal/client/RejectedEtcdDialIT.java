@@ -26,8 +26,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests rejected dials and redialing in etcd's dialect. */
-class PullRefusalIT extends DialFixture {
-    PullRefusalIT() throws IOException {
+class RejectedEtcdDialIT extends DialFixture {
+    RejectedEtcdDialIT() throws IOException {
         super(OUTAGE_LOG);
     }
 

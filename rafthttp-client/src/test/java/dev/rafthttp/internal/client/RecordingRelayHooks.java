@@ -8,8 +8,8 @@ import dev.rafthttp.spi.TransportListener;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** A coupler that records its calls and disables automatic dialing. Thread-safe. */
-final class RecordingCoupler implements RelayHooks, TransportListener, PeerListener {
+/** Relay hooks that record their calls and disable automatic dialing. Thread-safe. */
+final class RecordingRelayHooks implements RelayHooks, TransportListener, PeerListener {
     private final List<String> events = new CopyOnWriteArrayList<>();
     private final List<Throwable> causes = new CopyOnWriteArrayList<>();
     private volatile Runnable onClosed = () -> {};

@@ -24,14 +24,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests redialing in the push dialect after a dial is rejected or times out. */
-class RefusedDialIT extends DialFixture {
+class RejectedPushDialIT extends DialFixture {
     /**
      * Matches the error for a dial timeout. The value varies, because the timeout doubles each time it expires and the
      * first dial may fail for a different reason.
      */
     private static final String TIMED_OUT = " did not accept the stream within (300|600|1200) ms; ";
 
-    RefusedDialIT() throws IOException {
+    RejectedPushDialIT() throws IOException {
         super(OUTAGE_LOG);
     }
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the writer's state transitions as streams are attached, replaced and closed. */
-class StreamWriterPhaseTest {
+class StreamWriterTransitionTest {
     private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
     private static final PeerUnreachableException REMOVED = new PeerUnreachableException("removed");
 

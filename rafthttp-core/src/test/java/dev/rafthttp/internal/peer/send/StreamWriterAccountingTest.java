@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the writer's sent, delivered and in-doubt counters and its round-trip measurements. */
-class StreamWriterAccountTest {
+class StreamWriterAccountingTest {
     private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
 
     private final WriterHarness harness = new WriterHarness();

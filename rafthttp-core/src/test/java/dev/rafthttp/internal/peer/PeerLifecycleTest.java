@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the peer's lifecycle, timeouts and status. */
-class PeerLifeTest {
+class PeerLifecycleTest {
     private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
 
     private final PeerHarness harness = new PeerHarness();

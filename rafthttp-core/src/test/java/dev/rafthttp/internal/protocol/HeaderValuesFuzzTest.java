@@ -19,12 +19,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /** Fuzzes the parsers for the IDs, versions and URLs in request headers. */
-public class AnnouncedFuzzTest {
+public class HeaderValuesFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 1_000;
 
     /** Jazzer entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
-        Cost.check(input, ALLOCATED_PER_BYTE, AnnouncedFuzzTest::check);
+        Cost.check(input, ALLOCATED_PER_BYTE, HeaderValuesFuzzTest::check);
     }
 
     @ParameterizedTest
@@ -42,7 +42,7 @@ public class AnnouncedFuzzTest {
         parsed(text, ServerVersion::parse)
                 .ifPresent(version ->
                         assertThat(ServerVersion.parse(version.toString())).isEqualTo(version));
-        parsed(text, AnnouncedFuzzTest::urls).ifPresent(urls -> urls.forEach(AnnouncedFuzzTest::checkUrl));
+        parsed(text, HeaderValuesFuzzTest::urls).ifPresent(urls -> urls.forEach(HeaderValuesFuzzTest::checkUrl));
     }
 
     private static <T> Optional<T> parsed(String text, Function<String, T> parser) {

@@ -28,18 +28,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests coupler-initiated dials in etcd's dialect and the resulting coupler events. */
-class CoupledDialTest {
+/** Tests the dials that a relay starts in etcd's dialect, and the events that it receives. */
+class RelayDialTest {
     private static final PeerUnreachableException CAUSE = new PeerUnreachableException("the other half is gone");
 
-    private final RecordingCoupler coupler = new RecordingCoupler();
+    private final RecordingRelayHooks hooks = new RecordingRelayHooks();
     private final RecordingCallback raft = new RecordingCallback();
     private final ScriptedPeer peer;
     private final TransportRuntime runtime =
-            new TransportRuntime(pullConfig().build(), raft, List.of(coupler), coupler);
+            new TransportRuntime(pullConfig().build(), raft, List.of(hooks), hooks);
     private final SendingTransport manager = new SendingTransport(runtime);
 
-    CoupledDialTest() throws IOException {
+    RelayDialTest() throws IOException {
         peer = ScriptedPeer.listening().writeStreams(LOCAL.toString());
         manager.addPeer(REMOTE, List.of(peer.url()));
         runtime.start();
@@ -54,7 +54,7 @@ class CoupledDialTest {
     }
 
     private void awaitEvents(String... events) {
-        await().untilAsserted(() -> assertThat(coupler.events()).containsExactly(events));
+        await().untilAsserted(() -> assertThat(hooks.events()).containsExactly(events));
     }
 
     private int dials() {
@@ -69,7 +69,7 @@ class CoupledDialTest {
     void shouldNotDialAutomatically() {
         await().during(Duration.ofMillis(500)).until(() -> dials() == 0);
 
-        assertThat(coupler.events()).isEmpty();
+        assertThat(hooks.events()).isEmpty();
     }
 
     @Test
@@ -91,7 +91,7 @@ class CoupledDialTest {
 
         awaitEvents("opened message INBOUND", "closed message INBOUND");
         await().during(Duration.ofMillis(300)).until(() -> dials() == 1);
-        assertThat(coupler.events()).hasSize(2);
+        assertThat(hooks.events()).hasSize(2);
     }
 
     @Test
@@ -104,7 +104,7 @@ class CoupledDialTest {
 
         await().until(response::isClosed);
         awaitEvents("opened message INBOUND", "closed message INBOUND");
-        assertThat(coupler.causes()).containsExactly(CAUSE);
+        assertThat(hooks.causes()).containsExactly(CAUSE);
         assertThat(dials()).isEqualTo(1);
     }
 
@@ -114,14 +114,14 @@ class CoupledDialTest {
         manager.dial(REMOTE, StreamType.MSGAPP);
         ScriptedResponse message = peer.awaitResponse(Lane.MESSAGE);
         ScriptedResponse msgApp = peer.awaitResponse(Lane.MSGAPP);
-        await().until(() -> coupler.events().size() == 2);
+        await().until(() -> hooks.events().size() == 2);
 
         manager.closeStream(REMOTE, StreamType.MESSAGE, Direction.INBOUND, CAUSE);
         manager.closeStream(REMOTE, StreamType.MSGAPP, Direction.OUTBOUND, CAUSE);
 
         await().until(message::isClosed);
         await().during(Duration.ofMillis(200)).until(() -> !msgApp.isClosed());
-        await().untilAsserted(() -> assertThat(coupler.events()).hasSize(3).endsWith("closed message INBOUND"));
+        await().untilAsserted(() -> assertThat(hooks.events()).hasSize(3).endsWith("closed message INBOUND"));
     }
 
     @Test
@@ -142,7 +142,7 @@ class CoupledDialTest {
 
     @Test
     void shouldAllowDialFromCloseCallback() {
-        coupler.onClosed(() -> manager.dial(REMOTE, StreamType.MESSAGE));
+        hooks.onClosed(() -> manager.dial(REMOTE, StreamType.MESSAGE));
         manager.dial(REMOTE, StreamType.MESSAGE);
         peer.awaitResponse(Lane.MESSAGE);
         awaitEvents("opened message INBOUND");
@@ -150,12 +150,12 @@ class CoupledDialTest {
         for (int i = 1; i <= 20; i++) {
             int opened = 2 * i - 1;
             await().pollInterval(Duration.ofMillis(1))
-                    .until(() -> coupler.events().size() == opened);
+                    .until(() -> hooks.events().size() == opened);
             manager.closeStream(REMOTE, StreamType.MESSAGE, Direction.INBOUND, CAUSE);
             peer.awaitResponse(Lane.MESSAGE);
         }
 
-        assertThat(coupler.events()).doesNotContain("refused message");
+        assertThat(hooks.events()).doesNotContain("refused message");
         assertThat(dials()).isEqualTo(21);
     }
 
@@ -170,7 +170,7 @@ class CoupledDialTest {
         manager.closeStream(REMOTE, StreamType.MESSAGE, Direction.INBOUND, CAUSE);
 
         await().until(response::isClosed);
-        await().untilAsserted(() -> assertThat(coupler.events())
+        await().untilAsserted(() -> assertThat(hooks.events())
                 .containsExactlyInAnyOrder("opened message INBOUND", "refused message", "closed message INBOUND"));
         await().during(Duration.ofMillis(200)).until(() -> dials() == 1);
     }
@@ -184,8 +184,8 @@ class CoupledDialTest {
 
         awaitEvents("refused message");
         await().during(Duration.ofMillis(300)).until(() -> dials() == 1);
-        assertThat(coupler.causes()).singleElement().isInstanceOf(ClusterMismatchException.class);
-        assertThat(coupler.events()).hasSize(1);
+        assertThat(hooks.causes()).singleElement().isInstanceOf(ClusterMismatchException.class);
+        assertThat(hooks.events()).hasSize(1);
     }
 
     @Test
@@ -196,7 +196,7 @@ class CoupledDialTest {
         manager.dial(REMOTE, StreamType.MESSAGE);
 
         awaitEvents("refused message");
-        assertThat(coupler.causes()).singleElement().isInstanceOf(RemovedMemberException.class);
+        assertThat(hooks.causes()).singleElement().isInstanceOf(RemovedMemberException.class);
     }
 
     @Test
@@ -205,10 +205,10 @@ class CoupledDialTest {
         for (int i = 1; i <= 5; i++) {
             int dials = i;
             manager.dial(REMOTE, StreamType.MESSAGE);
-            await().until(() -> coupler.events().size() == dials);
+            await().until(() -> hooks.events().size() == dials);
         }
 
-        assertThat(coupler.events()).hasSize(5).containsOnly("refused message");
+        assertThat(hooks.events()).hasSize(5).containsOnly("refused message");
         assertThat(dials()).isEqualTo(5);
     }
 
@@ -221,7 +221,7 @@ class CoupledDialTest {
         manager.closeStream(REMOTE, StreamType.MESSAGE, Direction.INBOUND, CAUSE);
 
         awaitEvents("refused message");
-        assertThat(coupler.causes()).containsExactly(CAUSE);
+        assertThat(hooks.causes()).containsExactly(CAUSE);
         await().until(() -> peer.open() == 0);
     }
 

@@ -19,15 +19,15 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a coupler receives exactly one outcome for a dial that falls back to batches. */
-class CoupledBatchesTest {
-    private final RecordingCoupler coupler = new RecordingCoupler();
+/** Tests that a relay receives exactly one outcome for a dial that falls back to batches. */
+class RelayBatchesTest {
+    private final RecordingRelayHooks hooks = new RecordingRelayHooks();
     private final ScriptedPeer peer;
     private final TransportRuntime runtime =
-            new TransportRuntime(Transports.config().build(), new RecordingCallback(), List.of(coupler), coupler);
+            new TransportRuntime(Transports.config().build(), new RecordingCallback(), List.of(hooks), hooks);
     private final SendingTransport manager = new SendingTransport(runtime);
 
-    CoupledBatchesTest() throws IOException {
+    RelayBatchesTest() throws IOException {
         peer = ScriptedPeer.listening()
                 .respond(STREAM_MESSAGE, "HTTP/1.1 411 Length Required\r\nContent-Length: 0\r\n\r\n");
         manager.addPeer(REMOTE, List.of(peer.url()));
@@ -54,7 +54,7 @@ class CoupledBatchesTest {
 
     private void awaitEvents(String... events) {
         await().during(Duration.ofMillis(100))
-                .untilAsserted(() -> assertThat(coupler.events()).containsExactly(events));
+                .untilAsserted(() -> assertThat(hooks.events()).containsExactly(events));
     }
 
     @Test
@@ -76,7 +76,7 @@ class CoupledBatchesTest {
         dial();
 
         awaitEvents("refused message");
-        assertThat(coupler.causes()).singleElement().isInstanceOf(ClusterMismatchException.class);
+        assertThat(hooks.causes()).singleElement().isInstanceOf(ClusterMismatchException.class);
     }
 
     @Test
