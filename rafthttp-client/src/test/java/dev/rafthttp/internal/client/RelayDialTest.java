@@ -35,8 +35,7 @@ class RelayDialTest {
     private final RecordingRelayHooks hooks = new RecordingRelayHooks();
     private final RecordingCallback raft = new RecordingCallback();
     private final ScriptedPeer peer;
-    private final TransportRuntime runtime =
-            new TransportRuntime(pullConfig().build(), raft, List.of(hooks), hooks);
+    private final TransportRuntime runtime = new TransportRuntime(pullConfig().build(), raft, List.of(hooks), hooks);
     private final SendingTransport manager = new SendingTransport(runtime);
 
     RelayDialTest() throws IOException {
