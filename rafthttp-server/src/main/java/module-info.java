@@ -6,10 +6,6 @@ module dev.rafthttp.server {
     requires static com.google.errorprone.annotations;
 
     exports dev.rafthttp.transport;
-    exports dev.rafthttp.internal.access to
-            dev.rafthttp.admin,
-            dev.rafthttp.dashboard,
-            dev.rafthttp.microraft;
     exports dev.rafthttp.internal.http to
             dev.rafthttp.admin;
     exports dev.rafthttp.internal.server to

@@ -11,37 +11,18 @@ import dev.rafthttp.internal.server.TransportObserver;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import java.util.function.Function;
 
-/** Extends the builder with internal settings. */
+/** Implements the internal methods of the builder, outside of its public class. */
 final class InternalBuilder extends JettyRaftTransport.Builder implements TransportInternals.Builder {
     InternalBuilder(MemberId member, ClusterId cluster) {
         super(member, cluster);
     }
 
     @Override
-    public InternalBuilder relayHooks(RelayHooks hooks) {
-        this.hooks = hooks;
-        return this;
-    }
-
-    @Override
-    public InternalBuilder httpConnections(HttpConnections connections) {
-        httpConnections = connections;
-        return this;
-    }
-
-    @Override
-    public InternalBuilder snapshotDirectory(StagingDirectory directory) {
-        snapshots = directory;
-        return this;
-    }
-
-    @Override
-    public InternalBuilder observer(Function<TransportConfig, TransportObserver> factory) {
+    public void observer(Function<TransportConfig, TransportObserver> factory) {
         if (observers != null) {
             throw new IllegalStateException("the transport already has a dashboard");
         }
         observers = factory;
-        return this;
     }
 
     @Override
@@ -50,7 +31,8 @@ final class InternalBuilder extends JettyRaftTransport.Builder implements Transp
     }
 
     @Override
-    public ListeningTransport buildFor(RaftNode node) {
-        return super.buildFor(node);
+    public ListeningTransport buildFor(
+            RaftNode node, StagingDirectory snapshots, RelayHooks hooks, HttpConnections connections) {
+        return super.buildFor(node, snapshots, hooks, connections);
     }
 }

@@ -234,15 +234,11 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private ServerVersion serverVersion = ServerVersion.DEFAULT;
         private Dialect peerDialect = Dialect.PUSH;
         private @Nullable RemotePolicy remotePolicy;
-
-        RelayHooks hooks = RelayHooks.NONE;
-
         private boolean groups;
         private boolean unknownTypes;
         private Duration heartbeatCoalescing = Duration.ZERO;
 
-        @Nullable StagingDirectory snapshots;
-
+        private @Nullable StagingDirectory snapshots;
         private long snapshotRate;
         private Duration snapshotTimeout = Timers.DEFAULT_SNAPSHOT_TIMEOUT;
 
@@ -264,9 +260,6 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private AccessLimits access = AccessLimits.DEFAULT;
         private @Nullable Executor executor;
         private @Nullable Executor callbackExecutor;
-
-        HttpConnections httpConnections = HttpConnections.DEFAULT;
-
         private @Nullable ScheduledExecutorService scheduler;
 
         @Nullable Function<TransportConfig, TransportObserver> observers;
@@ -653,16 +646,27 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          */
         public JettyRaftTransport build(RaftCallback callback) {
             requireNonNull(callback, "callback");
-            return newTransport((config, all) -> new TransportRuntime(config, callback, all, hooks), true);
+            return newTransport(
+                    (config, all) -> new TransportRuntime(config, callback, all, RelayHooks.NONE),
+                    Optional.ofNullable(snapshots),
+                    HttpConnections.DEFAULT,
+                    true);
         }
 
         /** The sidecar and the relay have their own diagnoses, so their transports do not warn of misuse. */
-        ListeningTransport buildFor(RaftNode node) {
-            return newTransport((config, all) -> new TransportRuntime(config, all, hooks, pool -> node), false);
+        ListeningTransport buildFor(
+                RaftNode node, StagingDirectory directory, RelayHooks hooks, HttpConnections connections) {
+            return newTransport(
+                    (config, all) -> new TransportRuntime(config, all, hooks, pool -> node),
+                    Optional.of(directory),
+                    connections,
+                    false);
         }
 
         private ListeningTransport newTransport(
                 BiFunction<TransportConfig, List<TransportListener>, TransportRuntime> runtimes,
+                Optional<StagingDirectory> directory,
+                HttpConnections connections,
                 boolean warnsOfMisuse) {
             TransportConfig config = checkedConfig();
             Optional<TransportObserver> observer =
@@ -671,12 +675,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             observer.ifPresent(all::add);
             observer.map(TransportObserver::listeners).ifPresent(all::addAll);
             ListeningTransport transport = new ListeningTransport(
-                    runtimes.apply(config, all),
-                    httpConnections,
-                    addresses,
-                    Optional.ofNullable(snapshots),
-                    observer,
-                    warnsOfMisuse);
+                    runtimes.apply(config, all), connections, addresses, directory, observer, warnsOfMisuse);
             peers.forEach(transport::addPeer);
             return transport;
         }

@@ -6,7 +6,6 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.TransportStatus;
-import dev.rafthttp.internal.client.PeerControl;
 import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
@@ -342,8 +341,8 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     }
 
     @Override
-    public PeerControl peers() {
-        return manager.control();
+    public PeerManager peers() {
+        return manager;
     }
 
     @Override

@@ -7,7 +7,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.access.Internals;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
@@ -63,11 +63,11 @@ class ImmediateDialTest {
 
     /** Lets a's first dials fail, and then attaches a node to b. */
     private void dialBeforeNodeAttaches() {
-        Internals.of(b.transport()).peers().replaceNode(null);
+        TransportInternals.of(b.transport()).peers().replaceNode(null);
         a.addPeer(b, b.url());
         await().until(() -> lane(a, b, Lane.MSGAPP).lastFailure().isPresent()
                 && lane(a, b, Lane.MESSAGE).lastFailure().isPresent());
-        Internals.of(b.transport()).peers().replaceNode(PeerFixture.node(new RecordingCallback()));
+        TransportInternals.of(b.transport()).peers().replaceNode(PeerFixture.node(new RecordingCallback()));
     }
 
     @Test

@@ -14,7 +14,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.access.Internals;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.SocketServer;
 import dev.rafthttp.tls.PeerTls;
@@ -121,13 +121,13 @@ class RemotesIT {
         JettyRaftTransport follower = start(member(ONE));
         JettyRaftTransport leader = start(member(TWO));
         // In etcd's dialect, a member without a node posts its messages, but requests no streams.
-        Internals.of(leader).peers().replaceNode(null);
+        TransportInternals.of(leader).peers().replaceNode(null);
         leader.addPeer(ONE, follower.urls(), Dialect.ETCD);
         leader.send(heartbeat(TWO, ONE, Envelope.NO_GROUP));
         await().until(() -> hasReceived(TWO, Envelope.NO_GROUP));
         assertThat(follower.status().peers()).extracting(PeerStatus::dialect).containsExactly(Dialect.PUSH);
 
-        Internals.of(leader).peers().replaceNode(PeerFixture.node(envelope -> {
+        TransportInternals.of(leader).peers().replaceNode(PeerFixture.node(envelope -> {
             received.add(envelope);
             return RaftCallback.ACCEPTED;
         }));

@@ -15,8 +15,8 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestMessages;
-import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.testkit.RawConnection;
@@ -189,8 +189,8 @@ class RepeatedRequestsIT {
         };
         sender.send(TestMember.message(MessageType.MsgProp, 1, 2, 1));
         await().until(() -> lane(Lane.PIPELINE).inDoubt() == 2);
-        Internals.of(receiver).peers().replaceNode(null);
-        Internals.of(receiver).peers().replaceNode(PeerFixture.node(raft));
+        TransportInternals.of(receiver).peers().replaceNode(null);
+        TransportInternals.of(receiver).peers().replaceNode(PeerFixture.node(raft));
 
         replayAll();
 

@@ -18,8 +18,8 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestSnapshots;
-import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
@@ -471,7 +471,7 @@ class SnapshotUploadIT {
     }
 
     private CompletionStage<Void> sendInline() {
-        return Internals.of(leader)
+        return TransportInternals.of(leader)
                 .peers()
                 .sendSnapshot(
                         Envelope.of(message(0)),

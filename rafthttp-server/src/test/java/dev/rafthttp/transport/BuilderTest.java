@@ -11,10 +11,10 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.TestConfig;
-import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.internal.config.Timers;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.net.URI;
@@ -96,7 +96,8 @@ class BuilderTest {
         JettyRaftTransport transport = JettyRaftTransport.builder(MEMBER, CLUSTER)
                 .maxMemoryBytes(4 << 20)
                 .build(new RecordingCallback());
-        MemoryBudget budget = Internals.of(transport).runtime().environment().memory();
+        MemoryBudget budget =
+                TransportInternals.of(transport).runtime().environment().memory();
         LongStream.range(2, 6).forEach(id -> transport.addPeer(new MemberId(id), urls));
         transport.removePeer(new MemberId(2));
         assertThat(budget.peers()).isEqualTo(3);
@@ -201,7 +202,7 @@ class BuilderTest {
     private static TransportConfig build(UnaryOperator<JettyRaftTransport.Builder> settings) {
         try (JettyRaftTransport transport =
                 settings.apply(JettyRaftTransport.builder(MEMBER, CLUSTER)).build(new RecordingCallback())) {
-            return Internals.of(transport).runtime().environment().config();
+            return TransportInternals.of(transport).runtime().environment().config();
         }
     }
 }

@@ -16,10 +16,11 @@ import dev.rafthttp.admin.member.NodeEvents;
 import dev.rafthttp.admin.member.SendFailures;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.admin.state.SnapshotSpace;
-import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.internal.concurrent.Interrupts;
+import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.net.UrlHost;
+import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.runtime.FallbackPool;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
@@ -168,21 +169,20 @@ public final class Sidecar implements Service {
                 .listener(failures)
                 .listener(instruments.raft().linksOf(options.member()))
                 .listener(progress);
-        Internals.of(builder)
-                .snapshotDirectory(snapshots)
-                .httpConnections(
-                        environment.guard.map(FieldLimit.CONNECTIONS::with).orElse(FieldLimit.CONNECTIONS));
         for (URI url : cluster.self().listen()) {
             UrlHost host = UrlHost.of(url);
             builder.listen(host.name(), host.port());
         }
-        return Internals.build(builder, sessionNode);
+        HttpConnections connections =
+                environment.guard.map(FieldLimit.CONNECTIONS::with).orElse(FieldLimit.CONNECTIONS);
+        return (JettyRaftTransport)
+                TransportInternals.Builder.of(builder).buildFor(sessionNode, snapshots, RelayHooks.NONE, connections);
     }
 
     /** Creates the side that faces the node. */
     private SessionNode.Parts newNode(SessionNode sessionNode) {
         MemberId member = options.member();
-        TransportInternals internals = Internals.of(transport);
+        TransportInternals internals = TransportInternals.of(transport);
         SessionListener sessions = instruments.extension().sessions();
         Peers peers = new Peers(
                 internals,

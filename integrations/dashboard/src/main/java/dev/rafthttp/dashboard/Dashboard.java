@@ -6,9 +6,9 @@ import dev.rafthttp.admin.config.ApiHost;
 import dev.rafthttp.admin.config.ApiRules;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.TokenFile;
-import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.net.UrlHost;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.tls.PeerTls;
@@ -166,7 +166,7 @@ public final class Dashboard {
             ApiRules rules =
                     new ApiRules(settings.host(), listen, token != null, allowsUnauthenticated, allowsPlaintext);
             Dashboard dashboard = new Dashboard();
-            Internals.of(transport).observer(config -> {
+            TransportInternals.Builder.of(transport).observer(config -> {
                 DashboardServer created = new DashboardServer(settings, rules, config);
                 dashboard.server = created;
                 return created;

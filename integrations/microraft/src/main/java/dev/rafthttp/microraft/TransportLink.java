@@ -1,7 +1,7 @@
 package dev.rafthttp.microraft;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.access.Internals;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.util.Collections;
 import java.util.Set;
@@ -25,7 +25,7 @@ record TransportLink(MemberId local, JettyRaftTransport transport, ChunkReceiver
 
     @Override
     public void setVoters(Set<MemberId> voters) {
-        Internals.of(transport).setVoters(voters);
+        TransportInternals.of(transport).setVoters(voters);
     }
 
     @Override

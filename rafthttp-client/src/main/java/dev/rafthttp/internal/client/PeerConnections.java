@@ -133,7 +133,7 @@ final class PeerConnections {
         return snapshots;
     }
 
-    /** Posts a message directly, bypassing the peer's pipeline; see {@code PeerControl.post}. */
+    /** Posts a message directly, bypassing the peer's pipeline; see {@code PeerManager.post}. */
     CompletionStage<Void> post(Message message, Runnable writing) {
         CompletableFuture<Void> result = new CompletableFuture<>();
         poster.post(peer.urls().pick(), message, new Poster.Outcome() {

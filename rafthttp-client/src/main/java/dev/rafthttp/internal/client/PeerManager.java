@@ -7,10 +7,12 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.TlsStatus;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.internal.concurrent.CloseDeadline;
@@ -23,8 +25,10 @@ import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.net.UrlHost;
+import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerRegistry;
+import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.runtime.Selectors;
 import dev.rafthttp.internal.runtime.TransportRuntime;
 import dev.rafthttp.internal.snapshot.send.SnapshotRateLimiter;
@@ -41,11 +45,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The outbound half of a transport. It owns the HTTP client and the {@linkplain PeerTable table of peers}, and passes
@@ -53,10 +61,12 @@ import java.util.stream.Collectors;
  * without its handlers.
  *
  * <p>The methods for sending, membership and status follow the contracts of their namesakes in {@link RaftTransport}.
- * The manager is closed in three steps, so that the transport can close its server before the last one: {@link
+ * The sidecar and the relay also call the manager directly, for the operations that the public API does not offer.
+ *
+ * <p>The manager is closed in three steps, so that the transport can close its server before the last one: {@link
  * #beginClose}, {@link #finishStreams} and {@link #stop}.
  *
- * <p>Thread-safe. Looking up a peer takes no lock.
+ * <p>Thread-safe. Only starting and closing may block, and looking up a peer takes no lock.
  */
 public final class PeerManager {
     private final TransportRuntime runtime;
@@ -65,7 +75,6 @@ public final class PeerManager {
     private final PeerHttpClient http;
     private final SnapshotRateLimiter snapshotRateLimiter;
     private final PeerTable peers;
-    private final PeerControl control;
     private final RateLimitedLogger unknownPeerLog;
     private final AtomicBoolean closing = new AtomicBoolean();
 
@@ -77,7 +86,6 @@ public final class PeerManager {
         http = new PeerHttpClient(runtime);
         snapshotRateLimiter = new SnapshotRateLimiter(config, environment.scheduler());
         peers = new PeerTable(environment, http, snapshotRateLimiter);
-        control = new PeerController(this, peers);
         unknownPeerLog = new RateLimitedLogger(PeerManager.class, environment.scheduler()::nanoTime);
         runtime.tls().ifPresent(files -> files.watch(now -> peers.renewStreams(files.files())));
     }
@@ -85,11 +93,6 @@ public final class PeerManager {
     /** Returns the view of the peers that the server needs to admit their requests. */
     public PeerRegistry registry() {
         return peers;
-    }
-
-    /** Returns the additional operations for the sidecar and the relay. */
-    public PeerControl control() {
-        return control;
     }
 
     /** Returns the addresses of the peers' URLs, as far as they have been resolved. Does not block. */
@@ -143,7 +146,8 @@ public final class PeerManager {
                 : Envelope.of(message);
     }
 
-    void enqueue(Envelope envelope) {
+    /** Queues a message like {@link RaftTransport#send(Envelope)}, but may delay the write until {@link #flush}. */
+    public void enqueue(Envelope envelope) {
         PeerConnections to = peers.get(envelope.peer());
         if (to == null) {
             droppedForUnknown(envelope);
@@ -153,7 +157,11 @@ public final class PeerManager {
         }
     }
 
-    void flush(Envelope envelope) {
+    /**
+     * Starts writing the messages in the lane where {@code envelope} was queued. This call is cheap if the lane has
+     * already been flushed.
+     */
+    public void flush(Envelope envelope) {
         PeerConnections to = peers.get(envelope.peer());
         if (to != null) {
             to.peer().flush(envelope);
@@ -169,11 +177,61 @@ public final class PeerManager {
         }
     }
 
+    /**
+     * Returns a condition that holds as long as a message that is queued now could still be sent. An application that
+     * delays the message must drop it otherwise, because the peer may have restarted.
+     */
+    public BooleanSupplier watchQueue(Envelope envelope) {
+        PeerConnections to = peers.get(envelope.peer());
+        return to == null ? () -> false : to.useForSending().watchQueue(envelope);
+    }
+
+    /**
+     * Like {@link RaftTransport#send(Envelope)}, but if the queue is full, an ungrouped message waits for space instead
+     * of being dropped. The message also stops waiting if the stream closes and the next dial fails.
+     *
+     * @return {@code RaftCallback.ACCEPTED} if the message was queued or dropped immediately, and otherwise a stage
+     *     that completes when the wait is over. Return this stage to the source transport to pause its reading
+     */
+    public CompletionStage<Void> sendWithBackpressure(Envelope envelope) {
+        PeerConnections to = peers.get(envelope.peer());
+        if (to != null) {
+            return to.useForSending().sendWithBackpressure(envelope);
+        }
+        droppedForUnknown(envelope);
+        return RaftCallback.ACCEPTED;
+    }
+
+    /**
+     * Posts an ungrouped message immediately. The message bypasses queues and
+     * listeners, so the caller must limit and count these posts.
+     *
+     * @param writing called when the connection is established. If the post fails after this call, the peer may have
+     *     received the message
+     * @return a stage that completes when the peer's Raft node has accepted the message. If the peer rejects the
+     *     message, {@link RejectionResponse#of} returns its response
+     */
+    public CompletionStage<Void> post(Envelope envelope, Runnable writing) {
+        PeerConnections connections = peers.get(envelope.peer());
+        return connections == null
+                ? CompletableFuture.failedStage(notAPeer(envelope.peer()))
+                : connections.post(envelope.message(), writing);
+    }
+
     public CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {
         return sendSnapshot(snapshot, data, false, progress -> {});
     }
 
-    CompletionStage<Void> sendSnapshot(
+    /**
+     * Sends a snapshot like {@link RaftTransport#sendSnapshot(Envelope, SnapshotSource)}.
+     *
+     * @param inline whether the data is the {@code snapshot.data} field, which the message omits. Unless the peer's
+     *     node {@linkplain RaftNode#acceptsInline accepts this}, the peer gets one message that contains the data
+     * @param onProgress called about once per second, after a retry, and when the peer's node begins to hold the
+     *     snapshot. The data is not read in that state. Must not block
+     * @return the outcome, with the cause of a failure
+     */
+    public CompletionStage<Void> sendSnapshot(
             Envelope snapshot, SnapshotSource data, boolean inline, Consumer<SnapshotProgress> onProgress) {
         Message message = snapshot.message();
         if (message.getType() != MessageType.MsgSnap) {
@@ -190,8 +248,16 @@ public final class PeerManager {
             return peer.snapshots().send(snapshot.group(), message, data, inline, onProgress);
         }
         droppedForUnknown(snapshot);
-        return SnapshotSender.unsent(
-                data, new PeerUnreachableException("member " + snapshot.peer() + " is not a peer"));
+        return SnapshotSender.unsent(data, notAPeer(snapshot.peer()));
+    }
+
+    private static PeerUnreachableException notAPeer(MemberId id) {
+        return new PeerUnreachableException("member " + id + " is not a peer");
+    }
+
+    /** Returns why a snapshot should not be stored for a peer now: it is down, or had no space for the group's last. */
+    public Optional<PeerUnreachableException> snapshotRefusal(MemberId id, long group) {
+        return peers.find(id).flatMap(peer -> peer.health().snapshotRefusal(group));
     }
 
     public void setSnapshotRate(long bytesPerSecond) {
@@ -202,7 +268,7 @@ public final class PeerManager {
         return snapshotRateLimiter.rate();
     }
 
-    void droppedForUnknown(Envelope envelope) {
+    private void droppedForUnknown(Envelope envelope) {
         MemberId to = envelope.peer();
         MessageType type = envelope.message().getType();
         Lane lane = envelope.group() == Envelope.NO_GROUP ? Lane.of(type) : Lane.inGroup(type);
@@ -235,6 +301,14 @@ public final class PeerManager {
         peers.set(members, id -> peers.find(id).map(Peer::dialect).orElse(config.peerDialect()));
     }
 
+    /**
+     * Replaces the set of peers like {@link RaftTransport#setPeers(Map)}, but uses {@code dialects} to choose each
+     * member's dialect. A peer whose dialect changes is removed and added again.
+     */
+    public void setPeers(Map<MemberId, List<URI>> members, Function<MemberId, Dialect> dialects) {
+        peers.set(members, dialects);
+    }
+
     public void addPeer(MemberId id, List<URI> urls) {
         addPeer(id, urls, config.peerDialect());
     }
@@ -253,6 +327,75 @@ public final class PeerManager {
 
     public void removePeer(MemberId id) {
         peers.remove(id);
+    }
+
+    /**
+     * Detaches the current Raft node, which at first is the one that the transport was built with. Closes that node's
+     * inbound streams, discards the messages that wait for it, and fails its posts and snapshots. Sending and reports
+     * are not affected.
+     *
+     * @param next processes the messages of streams, posts and snapshots that begin from now on. If null, this member
+     *     appears down to its peers, which get status 503
+     */
+    public void replaceNode(@Nullable RaftNode next) {
+        peers.replaceNode(next);
+    }
+
+    /**
+     * Reports that the application dropped a group's message after accepting it in {@link RaftCallback#process}. The
+     * drop is counted as {@link DropReason#BACKLOG_FULL}. The sending member is notified, and reports the drop to its
+     * own replica of the group.
+     */
+    public void reportBacklogFull(Envelope received) {
+        PeerConnections from = peers.get(received.peer());
+        if (from != null) {
+            from.peer().streams().backlogFull(received);
+        }
+    }
+
+    /**
+     * Makes one attempt to dial a lane's stream. If a stream is already open or being dialed, the attempt starts after
+     * that stream closes. Listeners are always notified of the outcome.
+     *
+     * @return false if there is no attempt, because the member is not a peer or the transport is not running
+     */
+    public boolean dial(MemberId id, StreamType type) {
+        PeerConnections connections = peers.get(id);
+        if (connections == null || connections.peer().isRemote() || !peers.isRunning()) {
+            return false;
+        }
+        connections.dialers().dial(type);
+        return true;
+    }
+
+    /**
+     * Closes a stream as if the network had failed, or aborts the dial if the stream is not open yet. Unacknowledged
+     * messages are counted as in doubt, and the stream is dialed again. Does nothing if there is no such stream.
+     *
+     * @param cause the reason, which is logged and passed to listeners
+     */
+    public void closeStream(MemberId id, StreamType type, Direction direction, Throwable cause) {
+        PeerConnections connections = peers.get(id);
+        if (connections == null) {
+            return;
+        }
+        boolean dialedLocally = (connections.peer().dialect() == Dialect.PUSH) == (direction == Direction.OUTBOUND);
+        if (dialedLocally) {
+            connections.dialers().abandon(type, cause);
+        } else {
+            connections.peer().streams().closeStream(type, direction, cause);
+        }
+    }
+
+    /** Returns a peer's message size limit. See {@code PeerStreams.outboundLimit}; 0 if the member is not a peer. */
+    public int messageLimit(MemberId member) {
+        PeerConnections to = peers.get(member);
+        return to == null ? 0 : to.peer().streams().outboundLimit();
+    }
+
+    /** Returns whether a member is currently a remote. */
+    public boolean isRemote(MemberId member) {
+        return peers.find(member).filter(Peer::isRemote).isPresent();
     }
 
     public Optional<Instant> activeSince(MemberId id) {
@@ -293,7 +436,8 @@ public final class PeerManager {
         return threads;
     }
 
-    void checkListener(List<URI> listen, List<URI> advertised) {
+    /** Logs a warning at the next dial of a remote peer if such a peer cannot reach the listen URLs. */
+    public void checkListener(List<URI> listen, List<URI> advertised) {
         http.jetty().onDial(new LoopbackCheck(config.memberId(), listen, advertised, runtime.threads()));
     }
 

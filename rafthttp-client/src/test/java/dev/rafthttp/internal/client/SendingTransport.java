@@ -73,15 +73,15 @@ final class SendingTransport implements RaftTransport {
     }
 
     void setPeers(Map<MemberId, List<URI>> members, Function<MemberId, Dialect> dialects) {
-        manager.control().setPeers(members, dialects);
+        manager.setPeers(members, dialects);
     }
 
     boolean dial(MemberId id, StreamType type) {
-        return manager.control().dial(id, type);
+        return manager.dial(id, type);
     }
 
     void closeStream(MemberId id, StreamType type, Direction direction, Throwable cause) {
-        manager.control().closeStream(id, type, direction, cause);
+        manager.closeStream(id, type, direction, cause);
     }
 
     @Override

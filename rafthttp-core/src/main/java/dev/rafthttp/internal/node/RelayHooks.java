@@ -35,7 +35,7 @@ public interface RelayHooks {
 
     /**
      * Returns whether the transport dials and redials its streams automatically. If false, it dials only when {@code
-     * PeerControl.dial} is called.
+     * PeerManager.dial} is called.
      */
     default boolean isAutoDial() {
         return true;

@@ -3,7 +3,7 @@ package dev.rafthttp.internal.server;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.TransportStatus;
-import dev.rafthttp.internal.client.PeerControl;
+import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.http.MemberAddresses;
@@ -11,49 +11,50 @@ import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.runtime.TransportRuntime;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
-import java.time.Instant;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * The internal interface of a transport, for applications that are released together with the library (ADR 1).
- * Obtain it from {@code Internals.of}. Thread-safe; no method blocks.
+ * The way into a transport for applications that are released together with the library (ADR 1). The public types
+ * cannot declare these methods, because that would make them API, so their only implementations do. Thread-safe; no
+ * method blocks.
  */
 public interface TransportInternals extends RaftTransport {
-    /** The internal settings of a {@code JettyRaftTransport.Builder}. */
+    /** @param transport a {@code JettyRaftTransport} */
+    static TransportInternals of(RaftTransport transport) {
+        return (TransportInternals) transport;
+    }
+
+    /** The internal methods of a transport's builder. */
     interface Builder {
-        /** Replaces default behaviors of the transport. */
-        Builder relayHooks(RelayHooks hooks);
-
-        /** Replaces Jetty's HTTP connections with an implementation that has stricter limits. */
-        Builder httpConnections(HttpConnections connections);
-
-        /** Replaces the snapshot receiver with a directory that the application also uses. */
-        Builder snapshotDirectory(StagingDirectory directory);
+        /** @param builder a {@code JettyRaftTransport.Builder}, whose package depends on this one */
+        static Builder of(Object builder) {
+            return (Builder) builder;
+        }
 
         /**
          * Gives each transport that is built an observer.
          *
          * @throws IllegalStateException if the builder already has one
          */
-        Builder observer(Function<TransportConfig, TransportObserver> factory);
+        void observer(Function<TransportConfig, TransportObserver> factory);
 
         /** Returns the message size limit that results from the current settings. */
         int messageLimit();
 
-        /** Creates a transport that delivers to a node instead of a callback. Use {@code Internals.build}. */
-        TransportInternals buildFor(RaftNode node);
+        /**
+         * Creates a {@code JettyRaftTransport} that delivers to a node instead of a callback.
+         *
+         * @param snapshots stores inbound snapshots, and is shared with the application
+         * @param hooks replace default behaviors of the transport
+         * @param connections Jetty's HTTP connections, or an implementation that has stricter limits
+         */
+        RaftTransport buildFor(
+                RaftNode node, StagingDirectory snapshots, RelayHooks hooks, HttpConnections connections);
     }
-
-    /** See {@code JettyRaftTransport.removePeer}. */
-    void removePeer(MemberId id);
-
-    /** See {@code JettyRaftTransport.activeSince}. */
-    Optional<Instant> activeSince(MemberId id);
 
     /** See {@code JettyRaftTransport.status}. */
     TransportStatus status();
@@ -73,8 +74,8 @@ public interface TransportInternals extends RaftTransport {
     /** Passes the voters of group 0, which messages do not reveal, to the {@link TransportObserver}, if any. */
     void setVoters(Set<MemberId> voters);
 
-    /** Returns the operations on peers that the public API does not offer. */
-    PeerControl peers();
+    /** Returns the owner of the peers, which has more operations than the public API. */
+    PeerManager peers();
 
     /** Returns the resources that the application's own server and clients may share. */
     TransportRuntime runtime();

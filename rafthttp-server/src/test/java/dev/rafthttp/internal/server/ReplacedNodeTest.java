@@ -7,7 +7,6 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.raftpb.Message;
@@ -73,7 +72,7 @@ class ReplacedNodeTest {
     }
 
     private void replaceNode() {
-        Internals.of(transport).peers().replaceNode(PeerFixture.node(raft));
+        TransportInternals.of(transport).peers().replaceNode(PeerFixture.node(raft));
     }
 
     /** Replaces the node once the receiver has accepted the headers, sends the body, and returns the status. */

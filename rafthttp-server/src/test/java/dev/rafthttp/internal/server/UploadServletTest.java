@@ -8,8 +8,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestSnapshots;
-import dev.rafthttp.internal.access.Internals;
-import dev.rafthttp.internal.client.PeerController;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -60,7 +58,7 @@ class UploadServletTest {
                 .maxMemoryBytes(256 << 20)
                 .snapshotReceiver(new FileSnapshotStore(directory))
                 .build(new RecordingCallback());
-        budget = Internals.of(member).runtime().environment().memory().requests();
+        budget = TransportInternals.of(member).runtime().environment().memory().requests();
         member.addPeer(ReceivingMember.PEER, List.of(ClosedPort.URL));
         member.start();
         peer = new DialingPeer(member.urls().get(0));
@@ -69,8 +67,7 @@ class UploadServletTest {
     }
 
     private Peer peer(MemberId id) {
-        var peers = (PeerController) Internals.of(member).peers();
-        return peers.registry().find(id).orElseThrow();
+        return TransportInternals.of(member).peers().registry().find(id).orElseThrow();
     }
 
     private @Nullable String offer() throws IOException {

@@ -9,7 +9,7 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import static dev.rafthttp.system.ShippedModule.CLASSES;
 import static dev.rafthttp.system.ShippedModule.in;
 
-import dev.rafthttp.internal.client.PeerControl;
+import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.health.RaftReports;
 import dev.rafthttp.internal.node.LocalNode;
 import dev.rafthttp.internal.protocol.Acknowledgement;
@@ -69,7 +69,7 @@ class DependenciesTest {
                         .and(not(belongToAnyOf(
                                 TransportInternals.class,
                                 TransportObserver.class,
-                                PeerControl.class,
+                                PeerManager.class,
                                 RaftReports.class,
                                 GuardedSource.class,
                                 StagingDirectory.class,

@@ -11,9 +11,9 @@ import dev.rafthttp.cli.options.ListenAddresses;
 import dev.rafthttp.cli.sidecar.SidecarArguments;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.access.Internals;
 import dev.rafthttp.internal.config.Timers;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.tls.AllowedPeers;
@@ -88,7 +88,7 @@ class TransportOptionsTest {
         try (JettyRaftTransport transport = options.transport()
                 .builder(options.member(), options.cluster().id())
                 .build(new RecordingCallback())) {
-            return Internals.of(transport).runtime().environment().config();
+            return TransportInternals.of(transport).runtime().environment().config();
         }
     }
 

@@ -13,7 +13,6 @@ import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.protocol.RejectionResponse;
-import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.tls.CertificateCheck;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
@@ -44,7 +43,7 @@ import org.slf4j.event.Level;
 final class Couplings {
 
     private final Topology topology;
-    private final Function<MemberId, Optional<TransportInternals>> transports;
+    private final Function<MemberId, Optional<Proxy>> proxies;
     private final Scheduler scheduler;
     private final RelayEvents events;
     private final TargetListener targets;
@@ -60,6 +59,16 @@ final class Couplings {
     /** The etcd version that each member announced. The member's proxy announces the same version. */
     private final Map<MemberId, ServerVersion> versions = new ConcurrentHashMap<>();
 
+    /** The operations that a coupling needs from a member's proxy. They follow their namesakes in the peer manager. */
+    interface Proxy {
+        boolean dial(MemberId peer, StreamType type);
+
+        void closeStream(MemberId peer, StreamType type, Direction direction, Throwable cause);
+
+        /** Closes the inbound streams, and fails the posts and snapshots that are still arriving. */
+        void startIncarnation();
+    }
+
     /** Notified when a dial either confirms a member's target or suggests that the target is wrong. Must not block. */
     interface TargetListener {
         /** Called when the target accepts a stream request that is addressed to the member. */
@@ -69,15 +78,15 @@ final class Couplings {
         default void suspected(MemberId member) {}
     }
 
-    /** @param transports returns the transport of a member's proxy, or empty if the member has no proxy */
+    /** @param proxies returns a member's proxy, or empty if it has none */
     Couplings(
             Topology topology,
-            Function<MemberId, Optional<TransportInternals>> transports,
+            Function<MemberId, Optional<Proxy>> proxies,
             Scheduler scheduler,
             RelayEvents events,
             TargetListener targets) {
         this.topology = topology;
-        this.transports = transports;
+        this.proxies = proxies;
         this.scheduler = scheduler;
         this.events = events;
         this.targets = targets;
@@ -170,8 +179,7 @@ final class Couplings {
 
     /** Dials from a member's proxy, or calls {@code notDialed} if either member has been removed. */
     private void dial(MemberId proxied, MemberId peer, StreamType type, Consumer<RaftTransportException> notDialed) {
-        Optional<TransportInternals> transport = transports.apply(proxied);
-        if (transport.isEmpty() || !transport.get().peers().dial(peer, type)) {
+        if (!proxies.apply(proxied).map(proxy -> proxy.dial(peer, type)).orElse(false)) {
             notDialed.accept(new PeerUnreachableException("no route from member " + proxied + " to member " + peer));
         }
     }
@@ -188,10 +196,7 @@ final class Couplings {
      */
     private void onNoResponse(MemberId member) {
         if (running.contains(member) && !isAttachedFrom(member) && running.remove(member)) {
-            transports
-                    .apply(member)
-                    .ifPresent(proxy -> proxy.peers()
-                            .replaceNode(proxy.runtime().environment().raft()));
+            proxies.apply(member).ifPresent(Proxy::startIncarnation);
         }
     }
 
@@ -380,16 +385,14 @@ final class Couplings {
 
         @Override
         public void closeSource(Throwable cause) {
-            transports
-                    .apply(link.to())
-                    .ifPresent(proxy -> proxy.peers().closeStream(link.from(), link.type(), Direction.INBOUND, cause));
+            proxies.apply(link.to())
+                    .ifPresent(proxy -> proxy.closeStream(link.from(), link.type(), Direction.INBOUND, cause));
         }
 
         @Override
         public void closeSink(Throwable cause) {
-            transports
-                    .apply(link.from())
-                    .ifPresent(proxy -> proxy.peers().closeStream(link.to(), link.type(), Direction.OUTBOUND, cause));
+            proxies.apply(link.from())
+                    .ifPresent(proxy -> proxy.closeStream(link.to(), link.type(), Direction.OUTBOUND, cause));
         }
     }
 }

@@ -12,7 +12,6 @@ import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionResponse;
-import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
@@ -96,7 +95,8 @@ public final class MemberProxies implements AutoCloseable {
 
         this.events = new RelayEvents(
                 log, topology, (task, millis) -> timer.schedule(task, TimeUnit.MILLISECONDS.toNanos(millis)));
-        this.couplings = new Couplings(topology, this::internals, timer, events, new Targets());
+        this.couplings =
+                new Couplings(topology, id -> Optional.ofNullable(proxies.get(id)), timer, events, new Targets());
     }
 
     private final class Targets implements Couplings.TargetListener {
@@ -171,11 +171,6 @@ public final class MemberProxies implements AutoCloseable {
         if (!proxies.containsKey(sender)) {
             unknownSender.set(sender);
         }
-    }
-
-    /** Returns the transport of a member's proxy, or empty if the member has no proxy. */
-    private Optional<TransportInternals> internals(MemberId id) {
-        return Optional.ofNullable(proxies.get(id)).map(MemberProxy::internals);
     }
 
     /**

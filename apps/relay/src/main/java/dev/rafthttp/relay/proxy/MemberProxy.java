@@ -11,8 +11,9 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.http.CannotListenException;
-import dev.rafthttp.internal.access.Internals;
+import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
@@ -43,7 +44,7 @@ import org.eclipse.jetty.util.Callback;
  * requests to a forwarder. The proxy is modified only by {@link MemberProxies}, under that object's lock. Any thread
  * may send messages.
  */
-public final class MemberProxy implements AutoCloseable {
+public final class MemberProxy implements Couplings.Proxy, AutoCloseable {
     private final Topology topology;
     private final PeerPaths paths;
     private final Couplings couplings;
@@ -92,11 +93,12 @@ public final class MemberProxy implements AutoCloseable {
                 .executor(threads.pool())
                 .scheduler(threads.timer());
         Couplings.ProxyHooks hooks = couplings.of(member.id());
-        Internals.of(builder).relayHooks(hooks).snapshotDirectory(snapshots);
         builder.listener(hooks);
         traffic.streamsOf(member.id()).forEach(builder::listener);
-        this.transport = Internals.build(builder.listener(events.snapshotsOf(member.id())), messages);
-        this.internals = Internals.of(transport);
+        builder.listener(events.snapshotsOf(member.id()));
+        this.transport = (JettyRaftTransport)
+                TransportInternals.Builder.of(builder).buildFor(messages, snapshots, hooks, HttpConnections.DEFAULT);
+        this.internals = TransportInternals.of(transport);
 
         this.guard = new MemberGuard(member.id(), topology, paths);
         this.forwarder = new Forwarder(
@@ -191,7 +193,7 @@ public final class MemberProxy implements AutoCloseable {
         List<URI> urls = topology.listens(proxied);
         frontend.listen(urls);
         if (topology.expectsRemoteClients(proxied.id())) {
-            internals.peers().checkListener(urls, urls);
+            manager().checkListener(urls, urls);
         }
     }
 
@@ -241,7 +243,7 @@ public final class MemberProxy implements AutoCloseable {
 
     /** Sends a message on behalf of the proxied member. The stage completes when the lane has room for it. */
     CompletionStage<Void> send(Message message) {
-        return internals.peers().sendWithBackpressure(Envelope.of(message));
+        return manager().sendWithBackpressure(Envelope.of(message));
     }
 
     JettyRaftTransport transport() {
@@ -253,8 +255,23 @@ public final class MemberProxy implements AutoCloseable {
         return internals.runtime().environment().node().incarnation();
     }
 
-    TransportInternals internals() {
-        return internals;
+    PeerManager manager() {
+        return internals.peers();
+    }
+
+    @Override
+    public boolean dial(MemberId peer, StreamType type) {
+        return manager().dial(peer, type);
+    }
+
+    @Override
+    public void closeStream(MemberId peer, StreamType type, Direction direction, Throwable cause) {
+        manager().closeStream(peer, type, direction, cause);
+    }
+
+    @Override
+    public void startIncarnation() {
+        manager().replaceNode(internals.runtime().environment().raft());
     }
 
     /** Returns the threads that forward this proxy's traffic, by name. */
@@ -291,7 +308,7 @@ public final class MemberProxy implements AutoCloseable {
                 new PeerUnreachableException("the proxy for member " + member.id() + " is closing");
         for (MemberId peer : peers) {
             for (StreamType type : StreamType.values()) {
-                internals.peers().closeStream(peer, type, Direction.OUTBOUND, cause);
+                closeStream(peer, type, Direction.OUTBOUND, cause);
             }
         }
         transport.close();

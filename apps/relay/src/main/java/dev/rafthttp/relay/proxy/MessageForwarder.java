@@ -12,7 +12,7 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.extension.Interceptor;
 import dev.rafthttp.admin.json.RoutedMessage;
-import dev.rafthttp.internal.client.PeerControl;
+import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.LogText;
@@ -150,8 +150,7 @@ final class MessageForwarder implements RaftNode {
         AtomicBoolean isWritten = new AtomicBoolean();
         return verification
                 .get()
-                .thenCompose(
-                        verified -> proxy.internals().peers().post(Envelope.of(message), () -> isWritten.set(true)))
+                .thenCompose(verified -> proxy.manager().post(Envelope.of(message), () -> isWritten.set(true)))
                 .whenComplete((done, failure) -> countPost(envelope, isWritten.get(), failure))
                 .exceptionallyCompose(
                         failure -> CompletableFuture.failedStage(ErrorResponses.forPost(Failures.cause(failure))));
@@ -186,7 +185,7 @@ final class MessageForwarder implements RaftNode {
     @Override
     public Optional<PeerUnreachableException> snapshotRefusal(MemberId sender) {
         return Optional.ofNullable(proxies.apply(sender))
-                .flatMap(proxy -> proxy.internals().peers().snapshotRefusal(proxied, Envelope.NO_GROUP));
+                .flatMap(proxy -> proxy.manager().snapshotRefusal(proxied, Envelope.NO_GROUP));
     }
 
     @Override
@@ -320,9 +319,8 @@ final class MessageForwarder implements RaftNode {
         }
 
         /** Returns the transport that forwards for the sender, unless that member has just been removed. */
-        private Optional<PeerControl> sender() {
-            return Optional.ofNullable(proxies.apply(received.peer()))
-                    .map(proxy -> proxy.internals().peers());
+        private Optional<PeerManager> sender() {
+            return Optional.ofNullable(proxies.apply(received.peer())).map(MemberProxy::manager);
         }
     }
 }

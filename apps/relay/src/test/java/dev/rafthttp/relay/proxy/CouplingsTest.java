@@ -9,7 +9,6 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.fixture.VirtualScheduler;
-import dev.rafthttp.internal.client.PeerControl;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.events.InternalEvent;
@@ -17,13 +16,10 @@ import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.node.RelayHooks.StreamRequest;
 import dev.rafthttp.internal.protocol.CustomResponse;
-import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerEvent.StreamEnd;
 import dev.rafthttp.spi.PeerListener;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,7 +46,7 @@ class CouplingsTest {
     private final VirtualScheduler scheduler = new VirtualScheduler();
     private final Couplings couplings = new Couplings(
             BESIDE_A,
-            id -> Optional.of(transportOf(id)),
+            id -> Optional.of(proxyOf(id)),
             scheduler,
             new RelayEvents(new EventLog(), BESIDE_A, (task, millis) -> {}),
             new Couplings.TargetListener() {});
@@ -214,32 +210,27 @@ class CouplingsTest {
         assertThat(rejections).singleElement().asString().contains("has been removed");
     }
 
-    /** Returns a transport that fails every dial immediately. */
-    private TransportInternals transportOf(MemberId proxied) {
-        InvocationHandler handler = (transport, method, args) -> {
-            String stream = proxied + " to " + args[0] + " " + args[1];
-            switch (method.getName()) {
-                case "dial" -> {
-                    dials.add(stream);
-                    couplings
-                            .of(proxied)
-                            .forPeer((MemberId) args[0])
-                            .onEvent(new PeerEvent.DialFailed((StreamType) args[1], REMOVED, false));
-                }
-                case "closeStream" -> {
-                    if (args[2] == Direction.OUTBOUND) {
-                        closed.add(stream);
-                    }
-                }
-                default -> throw new AssertionError("unexpected call of " + method);
+    /** Returns a proxy that fails every dial immediately. */
+    private Couplings.Proxy proxyOf(MemberId proxied) {
+        return new Couplings.Proxy() {
+            @Override
+            public boolean dial(MemberId peer, StreamType type) {
+                dials.add(proxied + " to " + peer + " " + type);
+                couplings.of(proxied).forPeer(peer).onEvent(new PeerEvent.DialFailed(type, REMOVED, false));
+                return true;
             }
-            return true;
-        };
-        PeerControl peers = stub(PeerControl.class, handler);
-        return stub(TransportInternals.class, (transport, method, args) -> peers);
-    }
 
-    private static <T> T stub(Class<T> type, InvocationHandler handler) {
-        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+            @Override
+            public void closeStream(MemberId peer, StreamType type, Direction direction, Throwable cause) {
+                if (direction == Direction.OUTBOUND) {
+                    closed.add(proxied + " to " + peer + " " + type);
+                }
+            }
+
+            @Override
+            public void startIncarnation() {
+                throw new AssertionError("unexpected new incarnation");
+            }
+        };
     }
 }

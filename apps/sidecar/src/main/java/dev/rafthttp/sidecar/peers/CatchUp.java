@@ -100,7 +100,7 @@ final class CatchUp {
             } else if (peer == null
                     && current.contains(id)
                     && !removed.contains(id)
-                    && transport.activeSince(id).isPresent()) {
+                    && transport.peers().activeSince(id).isPresent()) {
                 peers.put(id, new NodePeer(id, leader.urls, leader.dialect));
             }
         });

@@ -318,6 +318,6 @@ public final class Peers {
             throw e;
         }
         // A removed member that is not a peer may be connected as a remote.
-        next.removed.stream().filter(id -> !previous.removed.contains(id)).forEach(transport::removePeer);
+        next.removed.stream().filter(id -> !previous.removed.contains(id)).forEach(transport.peers()::removePeer);
     }
 }

@@ -6,16 +6,16 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.extension.Interceptor;
 import dev.rafthttp.admin.json.RoutedMessage;
-import dev.rafthttp.internal.client.PeerControl;
+import dev.rafthttp.internal.client.PeerManager;
 
 /** The path of an intercepted message between the node and a peer. Subclasses pass the message on. */
 abstract class NodeChain implements Interceptor.Chain {
 
-    private final PeerControl peers;
+    private final PeerManager peers;
     private final Direction direction;
     private final RoutedMessage routed;
 
-    NodeChain(PeerControl peers, Direction direction, RoutedMessage routed) {
+    NodeChain(PeerManager peers, Direction direction, RoutedMessage routed) {
         this.peers = peers;
         this.direction = direction;
         this.routed = routed;

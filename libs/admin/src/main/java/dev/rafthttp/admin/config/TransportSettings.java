@@ -3,7 +3,7 @@ package dev.rafthttp.admin.config;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.access.Internals;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.util.function.Consumer;
 
@@ -43,6 +43,7 @@ public record TransportSettings(
 
     /** Returns the maximum message size, in bytes, of a transport built with these settings. */
     public int maxMessageBytes() {
-        return Internals.of(builder(new MemberId(1), new ClusterId(1))).messageLimit();
+        return TransportInternals.Builder.of(builder(new MemberId(1), new ClusterId(1)))
+                .messageLimit();
     }
 }

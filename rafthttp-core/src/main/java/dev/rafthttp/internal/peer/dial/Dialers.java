@@ -64,7 +64,7 @@ public final class Dialers {
         mailbox.execute(() -> lanes.forEach(StreamDialer::start));
     }
 
-    /** Implements {@code PeerControl.dial}. Never invokes a listener on the calling thread. */
+    /** Implements {@code PeerManager.dial}. Never invokes a listener on the calling thread. */
     public void dial(StreamType type) {
         mailbox.executeLater(lanes.get(type.ordinal())::dial);
     }

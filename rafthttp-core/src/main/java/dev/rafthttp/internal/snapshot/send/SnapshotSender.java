@@ -79,7 +79,7 @@ public final class SnapshotSender {
         this.client = client;
     }
 
-    /** Implements {@code PeerControl.sendSnapshot}. */
+    /** Implements {@code PeerManager.sendSnapshot}. */
     public CompletionStage<Void> send(
             long group, Message message, SnapshotSource source, boolean inline, Consumer<SnapshotProgress> onProgress) {
         int ofGroup;
