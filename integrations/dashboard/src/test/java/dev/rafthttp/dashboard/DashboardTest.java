@@ -40,7 +40,10 @@ import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
@@ -238,6 +241,8 @@ class DashboardTest {
     @Test
     void shouldChargeTapToTransportAndLeaveNothingWhenClosedWithStalledReader() throws Exception {
         MemberId member = new MemberId(0xda5b);
+        Set<Thread> before = Thread.getAllStackTraces().keySet();
+        Set<Thread> started = new HashSet<>();
         JettyRaftTransport.Builder builder = listening(member).maxMemoryBytes(32 << 20);
         Dashboard dashboard = onLoopback().addTo(builder);
         JettyRaftTransport a = start(builder);
@@ -261,13 +266,19 @@ class DashboardTest {
                         .isZero();
                 assertThat(status.memory().usedBytes()).isGreaterThan(3 << 20);
             });
+            started.addAll(Thread.getAllStackTraces().keySet());
+            // The JDK's common pool is shared, and Awaitility's thread may not have ended yet.
+            started.removeIf(thread -> before.contains(thread)
+                    || thread instanceof ForkJoinWorkerThread
+                    || thread.getName().startsWith("awaitility"));
+            // Like the transport's threads, they must not keep the JVM running.
+            assertThat(started).isNotEmpty().allMatch(Thread::isDaemon);
+            assertThat(started).extracting(Thread::getName).allMatch(name -> name.startsWith("rafthttp-"));
             a.close();
         }
 
         assertThat(a.status().memory().usedBytes()).isZero();
-        await().untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet())
-                .extracting(Thread::getName)
-                .noneMatch(name -> name.contains("da5b") || name.equals("health") || name.startsWith("Scheduler-")));
+        await().untilAsserted(() -> assertThat(started).noneMatch(Thread::isAlive));
         assertThatThrownBy(dashboard::url).isInstanceOf(IllegalStateException.class);
         new ServerSocket(url.getPort(), 1, InetAddress.getLoopbackAddress()).close();
     }

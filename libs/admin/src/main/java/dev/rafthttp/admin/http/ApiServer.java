@@ -41,6 +41,7 @@ import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.handler.GracefulHandler;
 import org.eclipse.jetty.util.HostPort;
+import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -149,7 +150,9 @@ public final class ApiServer implements AutoCloseable {
             FallbackPool threads) {
         this.listen = settings.listen();
         this.closeTimeout = closeTimeout;
-        jetty = new Server(threads, null, SharedBufferPool.INSTANCE);
+        // Jetty's default timer is not a daemon, and would keep an application's JVM running.
+        jetty = new Server(
+                threads, new ScheduledExecutorScheduler("rafthttp-api-timer", true), SharedBufferPool.INSTANCE);
         jetty.setErrorHandler(new JsonErrors(settings.host()));
         int unauthenticated = Math.max(1, connections / 2);
         ConnectionLimiter limiter = new ConnectionLimiter(
@@ -251,7 +254,7 @@ public final class ApiServer implements AutoCloseable {
     }
 
     private void startTls(PeerTls settings) throws IOException {
-        tlsPolls = new SystemScheduler("tls-reload");
+        tlsPolls = new SystemScheduler("rafthttp-api-tls-reload");
         TlsReloader files = new TlsReloader(settings, TlsUsage.SERVER, tlsPolls, Runnable::run);
         new ServerTls(files, System::nanoTime).addTo(connector);
         files.start();

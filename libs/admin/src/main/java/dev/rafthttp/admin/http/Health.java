@@ -34,7 +34,7 @@ public final class Health implements AutoCloseable {
 
     private final Supplier<Map<String, Executor>> threads;
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new Thread(task, "health");
+        Thread thread = new Thread(task, "rafthttp-health");
         thread.setDaemon(true);
         return thread;
     });
