@@ -1062,8 +1062,9 @@ components:
           description: |
             The state of a transfer, where `resuming` follows an interruption, or a result. `finished`: the member has
             acknowledged a later entry. `failed`: the last transfer has failed. `delivered`: no data for 5 s, without
-            either. Further data continues a snapshot that has not finished.
-          enum: [queued, resuming, transferring, completing, waiting, finished, failed, delivered]
+            either. `sent`: the same at a sender that is not the leader, and therefore sees no acknowledgement. Further
+            data continues a snapshot that has not finished.
+          enum: [queued, resuming, transferring, completing, waiting, finished, failed, delivered, sent]
         catchingUp:
           description: Whether data has moved in the last 5 s, and the snapshot has neither finished nor failed since.
           type: boolean

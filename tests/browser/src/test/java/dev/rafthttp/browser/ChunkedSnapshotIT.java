@@ -4,6 +4,7 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.ColorScheme;
@@ -33,7 +34,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Lets the example node catch up from a snapshot of hundreds of chunks, which two members send. */
+/** Lets the example node catch up from hundreds of chunks, which two members send while the leader changes. */
 @Tag("browser")
 class ChunkedSnapshotIT extends SidecarFixture {
     private static final MemberId C = MemberId.parse("c");
@@ -52,7 +53,7 @@ class ChunkedSnapshotIT extends SidecarFixture {
         start(new SidecarOptions(
                 Sidecars.cluster(id, peerUrls.get(id), peers),
                 TransportSettings.DEFAULT.with(
-                        builder -> builder.snapshotRate(200_000).unreachableTimeout(Timeouts.LONG)),
+                        builder -> builder.snapshotRate(100_000).unreachableTimeout(Timeouts.LONG)),
                 ApiSettings.plain(apis.get(id)),
                 directory.resolve(id.toString()),
                 Storage.NO_QUOTA,
@@ -84,8 +85,18 @@ class ChunkedSnapshotIT extends SidecarFixture {
         });
     }
 
+    private JsonObject statusOf(MemberId id) throws Exception {
+        return json(get(apis.get(id).resolve("/v1/status")));
+    }
+
+    private boolean showsFinished(MemberId id) throws Exception {
+        return statusOf(id).getAsJsonObject("raft").getAsJsonArray("snapshots").asList().stream()
+                .anyMatch(each ->
+                        each.getAsJsonObject().get("state").getAsString().equals("finished"));
+    }
+
     private List<String> problemsOf(MemberId id) throws Exception {
-        return json(get(apis.get(id).resolve("/v1/status"))).getAsJsonArray("problems").asList().stream()
+        return statusOf(id).getAsJsonArray("problems").asList().stream()
                 .map(problem -> problem.getAsJsonObject().get("message").getAsString())
                 .toList();
     }
@@ -105,8 +116,7 @@ class ChunkedSnapshotIT extends SidecarFixture {
         try (Chromium browser = new Chromium()) {
             Page page = browser.page();
             startNode(C);
-            List<MemberId> ends = List.of(leader().id(), C);
-            for (MemberId end : ends) {
+            for (MemberId end : List.of(leader().id(), C)) {
                 browser.open(apis.get(end).resolve("/"), 1280, ColorScheme.LIGHT);
                 assertThat(page.locator("#headline")).hasText(CATCHING_UP);
                 assertThat(page.locator("#snapshots li")).hasText(new Pattern[] {
@@ -114,14 +124,19 @@ class ChunkedSnapshotIT extends SidecarFixture {
                 });
                 browser.screenshot("snapshot-chunks-at-" + (end.equals(C) ? "receiver" : "leader"));
             }
-            // A silent leader or follower would be reported after 10 s.
+            // A silent leader or follower would be reported after 10 s. An election restarts the wait.
             await().during(Duration.ofSeconds(11))
-                    .atMost(Duration.ofSeconds(20))
+                    .atMost(Duration.ofSeconds(45))
                     .untilAsserted(() -> {
-                        for (MemberId end : ends) {
-                            assertThat(problemsOf(end)).containsExactly(CATCHING_UP);
+                        for (MemberId member : MEMBERS) {
+                            assertThat(problemsOf(member)).containsExactly(CATCHING_UP);
                         }
                     });
+            KvNode former = leader();
+            await().atMost(AWAIT_TIMEOUT).until(() -> {
+                former.transferLeadership().join();
+                return !leader().equals(former);
+            });
 
             for (URI api : apis.values()) {
                 request(
@@ -132,14 +147,19 @@ class ChunkedSnapshotIT extends SidecarFixture {
             }
             put("later-", 1, 1);
 
-            for (MemberId end : ends) {
-                browser.open(apis.get(end).resolve("/"), 1280, ColorScheme.LIGHT);
-                assertThat(page.locator("#snapshots li")).hasText(new Pattern[] {Pattern.compile("MiB, finished")});
+            await().atMost(AWAIT_TIMEOUT).until(() -> showsFinished(leader().id()));
+            for (MemberId member : MEMBERS) {
+                // After a further election, both senders may have seen an acknowledgement.
+                String result = member.equals(C) || showsFinished(member)
+                        ? "finished"
+                        : "sent; only the leader sees the result";
+                browser.open(apis.get(member).resolve("/"), 1280, ColorScheme.LIGHT);
+                assertThat(page.locator("#snapshots li")).hasText(new Pattern[] {Pattern.compile("MiB, " + result)});
                 assertThat(page.locator("#events li", new Page.LocatorOptions().setHasText("Snapshot")))
                         .hasCount(1);
                 assertThat(page.locator("#headline")).containsText("is the leader");
+                browser.screenshot("snapshot-chunks-ended-at-" + member);
             }
-            browser.screenshot("snapshot-chunks-finished");
             assertThat(browser.problems()).isEmpty();
         }
     }

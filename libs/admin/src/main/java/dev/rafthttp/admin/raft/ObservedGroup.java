@@ -200,6 +200,7 @@ final class ObservedGroup {
     /** Follows a snapshot of this group until its receiver acknowledges a later entry, or receives another one. */
     synchronized void receiving(ObservedSnapshot snapshot, long now) {
         seenAt = now;
+        snapshot.setLeader(leader);
         MemberId member = snapshot.key().to();
         if (!snapshots.contains(snapshot)) {
             snapshots = Stream.concat(
@@ -302,6 +303,7 @@ final class ObservedGroup {
         }
         leader = next;
         leaderTerm = term;
+        snapshots.forEach(snapshot -> snapshot.setLeader(next));
         retainFollowers(Arrays.stream(followers)
                 .filter(follower -> !follower.member().equals(next))
                 .toArray(Progress[]::new));

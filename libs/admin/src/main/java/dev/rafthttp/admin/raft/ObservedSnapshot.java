@@ -34,7 +34,7 @@ final class ObservedSnapshot {
      */
     private static final long DATA_TIMEOUT = TimeUnit.SECONDS.toNanos(5);
 
-    private static final Set<String> RESULTS = Set.of("finished", "delivered", "failed");
+    private static final Set<String> RESULTS = Set.of("finished", "delivered", "sent", "failed");
 
     private final SnapshotId key;
     private final Instant started;
@@ -58,6 +58,9 @@ final class ObservedSnapshot {
     @GuardedBy("this") private boolean hasData;
 
     @GuardedBy("this") private boolean isAcknowledged;
+
+    /** The member to which the receiver sends its acknowledgements, if known. */
+    @GuardedBy("this") private @Nullable MemberId leader;
 
     /** What identifies a snapshot. */
     record SnapshotId(MemberId to, long group, long term, long index) {
@@ -180,6 +183,10 @@ final class ObservedSnapshot {
         return true;
     }
 
+    synchronized void setLeader(@Nullable MemberId current) {
+        leader = current;
+    }
+
     /** Returns whether data is arriving, and the receiver is still waiting for it. */
     synchronized boolean isCatchingUp(long now) {
         return hasData && !isAcknowledged && now - dataAt < DATA_TIMEOUT;
@@ -241,9 +248,14 @@ final class ObservedSnapshot {
             return "finished";
         }
         if (current.isEmpty()) {
-            return tally.isFailed
-                    ? "failed"
-                    : now - changedAt < DATA_TIMEOUT ? State.TRANSFERRING.label() : "delivered";
+            if (tally.isFailed) {
+                return "failed";
+            }
+            if (now - changedAt < DATA_TIMEOUT) {
+                return State.TRANSFERRING.label();
+            }
+            // An acknowledgement passes only the receiver and the leader, so another sender does not miss one.
+            return received.isEmpty() && leader != null && !from.contains(leader) ? "sent" : "delivered";
         }
         // Every upload begins by negotiating its offset, but only an interrupted one resumes.
         if (current.stream()

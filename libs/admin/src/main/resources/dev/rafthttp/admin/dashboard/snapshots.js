@@ -41,6 +41,9 @@ const MAX_ROWS = 12;
 /** @type {Record<string, string>} */
 const STATES = { failed: "bad", finished: "good", resuming: "warn" };
 
+/** @type {Record<string, string>} */
+const RESULTS = { delivered: "delivered, no acknowledgement seen", sent: "sent; only the leader sees the result" };
+
 /** @param {Snapshot} snapshot */
 const keyOf = ({ to, group, term, index, started }) => ["snapshot", to, group, term, index, started].join();
 
@@ -67,7 +70,7 @@ function result(snapshot, cluster) {
     const during = phase(snapshot, cluster);
     return `failed${during && ` while ${during}`}: ${error}`;
   }
-  return state === "finished" ? state : "delivered, no acknowledgement seen";
+  return RESULTS[state] ?? state;
 }
 
 /**

@@ -180,6 +180,40 @@ class SnapshotsTest extends ObserverFixture {
     }
 
     @Test
+    void shouldMissAcknowledgementOnlyWhileSenderIsLeader() {
+        observer = observer(Optional.of(A));
+        send(A, B, message(MessageType.MsgHeartbeat, 2));
+        sendChunk(CHUNK, Optional.of("obsolete upload"));
+        sendChunk(CHUNK, Optional.empty());
+        pass(5_000);
+        assertThat(only().state()).isEqualTo("delivered");
+
+        send(B, A, message(MessageType.MsgHeartbeat, 3));
+        assertThat(only()).extracting(Snapshot::state, Snapshot::failures).containsExactly("sent", 1L);
+        assertThat(only().ended()).isPresent();
+
+        send(A, C, message(MessageType.MsgHeartbeat, 4));
+        send(C, A, message(MsgAppResp, 4).setIndex(INDEX + 1));
+        assertThat(only().state()).isEqualTo("finished");
+    }
+
+    @Test
+    void shouldMissAcknowledgementOfFollowersChunkOnlyAtReceiver() {
+        for (MemberId self : List.of(A, C)) {
+            observer = observer(Optional.of(self));
+            send(B, self, message(MessageType.MsgHeartbeat, 2));
+            if (self.equals(A)) {
+                sendChunk(CHUNK, Optional.empty());
+            } else {
+                receiveChunk(0, A);
+            }
+            pass(5_000);
+
+            assertThat(only().state()).isEqualTo(self.equals(A) ? "sent" : "delivered");
+        }
+    }
+
+    @Test
     void shouldKeepFailureListedWhenManySnapshotsFollow() {
         sendChunk(CHUNK, Optional.of("disk full"));
         send(C, A, message(MsgAppResp, 2).setIndex(INDEX + 1));
