@@ -277,6 +277,7 @@ class SidecarDashboardIT extends SidecarFixture {
         assertThat(visible("#problems")).hasText("The charts and rates are old. The metrics are slow to respond");
         assertThat(visible(HEADLINE)).hasText("The peer is connected");
         assertThat(visible("#live")).hasText("Live");
+        assertThat(visible("#numbers")).containsText("– messages/s sent · – received");
         browser.screenshot("sidecar-1280-slow-metrics");
 
         held.get(0).abort();

@@ -101,7 +101,9 @@ function showVerdict() {
 }
 
 function showNumbers() {
-  const total = (kind) => cluster.links.reduce((all, each) => all + (history.rates(kind, each).at(-1) ?? 0), 0);
+  const sum = (kind) => cluster.links.reduce((all, each) => all + (history.rates(kind, each).at(-1) ?? 0), 0);
+  // A rate needs two samples.
+  const total = (kind) => (history.times.length < 2 ? null : sum(kind));
   const waiting = cluster.links.reduce((all, each) => all + each.waiting, 0);
   const { dropped } = cluster;
   const parts = cluster.self
