@@ -31,8 +31,8 @@ import java.util.concurrent.CompletionStage;
  * <p>No method is called with a lock held, or from within {@link RaftTransport#send}. Each may call the transport,
  * including {@code close} and {@code setPeers}.
  *
- * <p>Only {@link #process} is required. A node that changes its membership or sends snapshots also needs the other
- * methods.
+ * <p>Only {@link #process} is abstract. A real node also implements {@link #reportUnreachable}, and the other methods
+ * if it changes its membership, sends snapshots or has groups.
  */
 @FunctionalInterface
 public interface RaftCallback {

@@ -84,10 +84,11 @@ public interface RaftTransport extends AutoCloseable {
     CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data);
 
     /**
-     * Replaces the set of peers, without blocking. Call it with the complete membership whenever Raft applies a
-     * configuration change or a snapshot. It applies to all later messages. New members are added, changed URLs are
-     * updated, and unlisted peers are disconnected. Unchanged peers keep their connections, and unlisted remotes are
-     * not affected. Messages that are still queued to or from a disconnected peer are dropped.
+     * Replaces the set of peers, without blocking. Call it with the complete membership whenever Raft begins to use
+     * another configuration: on apply in etcd's Raft, on append and truncation in the paper's, and after a snapshot in
+     * both. It applies to all later messages. New members are added, changed URLs are updated, and unlisted peers are
+     * disconnected. Unchanged peers keep their connections, and unlisted remotes are not affected. Messages that are
+     * still queued to or from a disconnected peer are dropped.
      *
      * <p>A former peer may reconnect as a remote, because a member that is catching up may apply a membership that
      * predates the current leader. It is told to stop instead if {@link RaftCallback#isIdRemoved} returns true.

@@ -19,10 +19,7 @@ public final class SnapshotSlots {
      */
     static final int MAX_TOTAL = 32;
 
-    /**
-     * The maximum number of concurrent snapshots from one sender. A sending transport applies the same limit to each
-     * peer.
-     */
+    /** The maximum number of concurrent snapshots from one sender. A sending transport runs at most half as many. */
     public static final int PER_SENDER = 8;
 
     /** The sender of each snapshot in progress. */

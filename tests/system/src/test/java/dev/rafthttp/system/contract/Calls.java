@@ -40,6 +40,7 @@ final class Calls implements RaftCallback {
         this.transport = build.apply(this);
     }
 
+    /** Never wait for the result on the callback's executor, because the reply arrives there. */
     CompletableFuture<ByteString> call(MemberId peer, ByteString request, boolean hasEntries, Duration timeout) {
         Key key = new Key(peer, lastId.incrementAndGet());
         CompletableFuture<ByteString> reply = new CompletableFuture<>();
