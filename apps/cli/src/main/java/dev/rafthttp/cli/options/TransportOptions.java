@@ -87,7 +87,7 @@ public final class TransportOptions {
             paramLabel = "SIZE",
             converter = Converters.Size.class,
             description = "Combined rate limit for outgoing snapshots, in bytes per second (minimum: 32KiB). Default:"
-                    + " 0 (unlimited).")
+                    + " 0 (unlimited). A relay also needs --local.")
     public @Nullable Long snapshotRate;
 
     @Option(
