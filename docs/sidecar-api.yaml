@@ -818,7 +818,14 @@ components:
       additionalProperties: false
       properties:
         kind:
-          description: A stable identifier, such as `no_leader`, `no_quorum`, `unreachable` or `stream_detached`.
+          description: >-
+            A stable identifier; a release may add more. The critical ones are `removed`, `dialect_mismatch`,
+            `no_leader`, `no_quorum`, `unrouted`, `certificate_expired`, `certificate_unusable`, `leaderless_groups`,
+            `unreachable`, `unresponsive`, `snapshot_failing` and `snapshot_dir_full`. The warnings are
+            `certificate_untrusted`, `certificate_expiring` (in the last quarter of its lifetime, with less than 30
+            days left), `tls_reload_failed`, `catching_up`, `lag`, `missing_peer`, `memory_pressure`,
+            `queue_overflowing`, `stream_detached`, `limits_differ`, `no_node`, `leader_silent`, `fault_rule` and
+            `uninterpreted`.
           type: string
         severity:
           enum: [critical, warning]
@@ -911,6 +918,11 @@ components:
           description: When the status was computed.
           $ref: "#/components/schemas/Time"
         state:
+          description: >-
+            `led`: the leader is sending messages. `leaderless`: it has stepped down, or has been silent for 1 s while
+            it is unreachable or another member campaigns. `quiet`: no leader traffic for 10 s, and no campaign, as in
+            a quiesced group. `unknown`: no leader or campaign has been seen since the local member started, or that
+            member is down; also in a single-member cluster, and if the leader was removed and nobody campaigns.
           type: string
           enum: [unknown, led, quiet, leaderless]
         stale:
