@@ -41,8 +41,8 @@ nav:
   - Overview: index.md
   - Library:
       - guides/tutorial.md
-      - guides/library.md
       - guides/microraft.md
+      - guides/library.md
       - guides/message-formats.md
       - guides/snapshots.md
       - guides/groups.md
@@ -61,20 +61,21 @@ nav:
       - guides/fault-testing.md
       - guides/safety-checker.md
       - guides/cluster-tests.md
-  - Reference:
-      - reference/options.md
-      - reference/http-api.md
-      - reference/metrics.md
-      - reference/protocol.md
-      - reference/session.md
-      - reference/compatibility.md
-      - reference/glossary.md
-  - Design:
-      - design/architecture.md
+  - What to expect:
       - design/guarantees.md
       - design/security.md
       - design/benchmarks.md
       - design/comparison.md
-      - design/jetty.md
-      - design/development.md
+  - Reference:
+      - reference/options.md
+      - reference/http-api.md
+      - reference/metrics.md
+      - reference/compatibility.md
+      - reference/glossary.md
+  - Internals:
+      - design/architecture.md
       - adr/README.md
+      - design/jetty.md
+      - reference/protocol.md
+      - reference/session.md
+      - design/development.md

@@ -49,7 +49,7 @@ public final class Page {
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{\\{([\\w-]+)}}");
 
     /** A row that the table of every store has. */
-    private static final String WRITES = "64 writers: writes/s";
+    static final String WRITES = "64 writers: writes/s";
 
     private final Results results;
     private final List<Chart> charts = new ArrayList<>();
@@ -110,7 +110,7 @@ public final class Page {
     private void addTables() {
         addTable(Results.MICRORAFT_STORE, Results.MICRORAFT_STORES, results.fact("disk"));
         for (int groups : Results.GROUP_COUNTS) {
-            addTable(Results.groups(groups), Results.GROUP_STORES, groups == 1 ? "One group" : groups + " groups");
+            addTable(Results.groups(groups), Results.GROUP_STORES, groupsTitle(groups));
         }
         addTable(Results.GO_STORE, Results.GO_STORES, results.fact("disk"));
         addTable(Results.HASHICORP_STORE, Results.HASHICORP_STORES, "Log in memory");
@@ -122,6 +122,10 @@ public final class Page {
                         .filter(chart -> !chart.id().equals("kinds"))
                         .flatMap(chart -> chart.losses().stream())
                         .collect(Collectors.joining("\n")));
+    }
+
+    static String groupsTitle(int groups) {
+        return groups == 1 ? "One group" : groups + " groups";
     }
 
     private void addTable(String name, List<StoreKind> stores, String title) {

@@ -18,6 +18,7 @@ import dev.rafthttp.bench.measure.Metric;
 import dev.rafthttp.bench.measure.Spread;
 import dev.rafthttp.bench.measure.Table;
 import dev.rafthttp.bench.report.Chart.Better;
+import dev.rafthttp.bench.writes.StoreKind;
 import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,14 +26,21 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The README's table of headline figures. Its rows are fixed, whichever side wins. */
+/** The README's tables of headline figures. Their rows are fixed, whichever side wins. */
 record Summary(Results results) {
     static final String README = "README.md";
 
     private static final String OPENING = "<!--benchmarks-->\n";
     private static final String CLOSING = "<!--/benchmarks-->";
 
-    /** Returns the README with its table replaced. */
+    private static final String METHOD = """
+
+            Medians of %s of `bin/rafthttp-bench report`. A bold figure beat every round of the others.
+            Machine: %s; %s.
+            The stores have a larger heap, and were measured with %s.
+            """;
+
+    /** Returns the README with its tables replaced. */
     String render() throws IOException {
         String page = Files.readString(Checkout.resolve(README));
         int start = page.indexOf(OPENING);
@@ -40,21 +48,33 @@ record Summary(Results results) {
         if (start < 0 || end < start) {
             throw new IllegalStateException("missing or unterminated section " + OPENING.strip() + " in " + README);
         }
-        return page.substring(0, start) + OPENING + "\n" + table() + "\n" + page.substring(end);
+        return page.substring(0, start) + OPENING + "\n" + tables() + "\n" + page.substring(end);
     }
 
-    private String table() {
+    private String tables() {
         return "| With mutual TLS, over loopback | rafthttp | grpc-java | etcd's transport (Go) |\n"
                 + "|---|---:|---:|---:|\n"
                 + row("Messages/s, 128 B entries", THROUGHPUT_128, MESSAGES)
                 + row("MB/s, 1 MiB entries", THROUGHPUT_1M, MEGABYTES)
                 + row("p99 latency of heartbeats on a saturated link, µs", MIXED, P99)
                 + row("Peak resident memory, MiB", PACED, RESIDENT)
-                + Lines.format("""
+                + "\n| Durable writes/s, 64 writers, no TLS | MicroRaft on rafthttp | SOFAJRaft |\n"
+                + "|---|---:|---:|\n"
+                + Results.GROUP_COUNTS.stream().map(this::storeRow).collect(Collectors.joining())
+                + Lines.format(
+                        METHOD,
+                        results.fact("rounds"),
+                        results.fact("machine"),
+                        results.fact("java"),
+                        results.fact("java-stores"));
+    }
 
-                        Medians of %s of `bin/rafthttp-bench report`. A bold figure beat every round of the others.
-                        Machine: %s; %s.
-                        """, results.fact("rounds"), results.fact("machine"), results.fact("java"));
+    private String storeRow(int groups) {
+        Table table = results.table(Results.groups(groups));
+        List<Spread> figures = Stream.of(StoreKind.MICRORAFT_GROUPS, StoreKind.SOFAJRAFT)
+                .map(store -> table.get(Page.WRITES, store.title()))
+                .toList();
+        return medianRow(Page.groupsTitle(groups), Better.HIGHER, figures);
     }
 
     private String row(String title, Scenario scenario, Metric metric) {
