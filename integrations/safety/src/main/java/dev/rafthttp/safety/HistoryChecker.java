@@ -26,10 +26,42 @@ import java.util.function.Consumer;
  *   <li>Call {@link #delivered} for every message, before its recipient can process it. The recipient need not do so.
  * </ul>
  *
- * <p>A node may send its messages in another order than it decided them. A rule is applied only where its premises are
- * known, and the {@linkplain #report report} lists the exceptions. The checker follows one Raft group. It retains 256
- * terms and 65,536 digests, and evicting older ones can only cause false negatives. Times are epoch milliseconds, and
- * appear only in reports. Thread-safe.
+ * <p>A node may send its messages in another order than it decided them. Any response may justify a commit or an
+ * election, but only a <em>promise</em> is evidence against its sender: an acknowledgement that a correct leader could
+ * count as a stored replica. The checker cannot tell which request a response answers, so a response is no promise if
+ * it may answer a heartbeat, an append without entries, a request of an earlier term or one chunk of a snapshot. A
+ * leader promises an entry by announcing its commit, if that needed the leader's own replica.
+ *
+ * <p>A <em>voter</em> is a member that has campaigned or granted a vote, unless a node has declared it a learner. A
+ * member's quorum is a majority of itself and of the voters whom it has asked or voted for. An overlooked voter only
+ * makes that quorum smaller, and cannot cause a false alarm.
+ *
+ * <p>Other ambiguous messages are read in the node's favor too:
+ *
+ * <ul>
+ *   <li>While vote requests of several terms are unanswered, a vote counts toward {@code election-quorum} in each of
+ *       them, and {@code election-restriction} and {@code single-vote} skip it.
+ *   <li>If a follower has received an append of a later term, its acknowledgement counts in that term too.
+ *   <li>{@code election-restriction} and {@code durable-log} apply only after some vote request has stated a last
+ *       entry. {@code durable-log} examines only the requests of a later term than the promise, or of a later process.
+ *   <li>{@code durable-term} assumes that a term is stored before a vote, a promise or a leader's message, and
+ *       concludes nothing from other messages.
+ *   <li>{@code current-leader} applies only if such a message of the later term left before the entry arrived.
+ * </ul>
+ *
+ * <p>A rule is suspended where its premises are unknown, and the {@linkplain #report report} lists these cases:
+ *
+ * <ul>
+ *   <li>both quorum rules, once the voters have changed;
+ *   <li>{@code commit-quorum} and {@code consistency-check}, for entries from an earlier cluster or from a term that
+ *       may have had several leaders;
+ *   <li>{@code election-quorum}, for a leader that resumes a term from an earlier cluster;
+ *   <li>{@code consistency-check}, for a member that has received entries or a snapshot without an index;
+ *   <li>all rules but {@code state-machine-safety}, once a second group or an unknown member appears.
+ * </ul>
+ *
+ * <p>The checker follows one Raft group. It retains 256 terms and 65,536 digests, and evicting older ones can only
+ * cause false negatives. Times are epoch milliseconds, and appear only in reports. Thread-safe.
  */
 public final class HistoryChecker {
     /** The maximum length of a digest, which fits SHA-512 in hexadecimal. */

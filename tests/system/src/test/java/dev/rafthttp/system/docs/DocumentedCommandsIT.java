@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs every command block in README.md, CONTRIBUTING.md, docs/ and the Java example's README verbatim, unless it is
+ * Runs every command block in README.md, CONTRIBUTING.md, docs/ and the examples' READMEs verbatim, unless it is
  * marked as not run. See {@link
  * CommandBlock.Key} for the supported directives.
  */
@@ -90,7 +90,11 @@ class DocumentedCommandsIT {
     static List<String> pages() throws IOException {
         try (Stream<Path> docs = Files.walk(CHECKOUT.resolve("docs"))) {
             return Stream.concat(
-                            Stream.of("CONTRIBUTING.md", "examples/java-raft/README.md"),
+                            Stream.of(
+                                    "CONTRIBUTING.md",
+                                    "examples/README.md",
+                                    "examples/java-raft/README.md",
+                                    "examples/library/README.md"),
                             docs.map(page -> CHECKOUT.relativize(page).toString()))
                     .filter(name ->
                             name.endsWith(".md") && Stream.of(PAGE_PREFIXES).anyMatch(name::startsWith))
