@@ -1,7 +1,7 @@
 # Once a month, Dependabot proposes the updates of each ecosystem as one group.
 #
 # There is no entry for Docker or Compose. Dependabot does not read the ARG defaults that name the Dockerfiles' base
-# images, and the Compose files use only images that are built here. docs/design/development.md lists these and the
+# images, and the Compose files use only images that are built here. .ci/README.md lists these and the
 # other versions to check by hand.
 version: 2
 updates:

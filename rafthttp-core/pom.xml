@@ -124,7 +124,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Mutation testing, on demand; see docs/design/development.md. -->
+      <!-- Mutation testing, on demand; see tests/README.md. -->
       <id>pit</id>
       <build>
         <plugins>
