@@ -31,6 +31,11 @@ final class InternalBuilder extends JettyRaftTransport.Builder implements Transp
     }
 
     @Override
+    public long memoryLimit() {
+        return super.memoryLimit();
+    }
+
+    @Override
     public ListeningTransport buildFor(
             RaftNode node, StagingDirectory snapshots, RelayHooks hooks, HttpConnections connections) {
         return super.buildFor(node, snapshots, hooks, connections);

@@ -684,6 +684,10 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             return maxMessageBytes == null ? memory.maxMessageBytes() : memory.checkMessageLimit(maxMessageBytes);
         }
 
+        long memoryLimit() {
+            return memory.maxBytes();
+        }
+
         private TransportConfig checkedConfig() {
             check(!(listensWithTls && onlyDialsWithTls), "dialTls() cannot be combined with tls() or sslContext()");
             check(tlsFiles == null || tlsContext == null, "TLS files cannot be combined with an SSLContext");

@@ -28,7 +28,7 @@ public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
 
     private final Path directory;
     private final boolean isTemporary;
-    private final SnapshotMemory memory;
+    private volatile SnapshotMemory memory = new SnapshotMemory(SnapshotMemory.DEFAULT_BYTES);
 
     /**
      * Creates a receiver, and its directory if necessary.
@@ -37,11 +37,6 @@ public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
      * @throws UncheckedIOException if the directory cannot be created
      */
     public ChunkReceiver(@Nullable Path directory) {
-        this(directory, SnapshotMemory.DEFAULT_BYTES);
-    }
-
-    ChunkReceiver(@Nullable Path directory, long maxMemoryBytes) {
-        memory = new SnapshotMemory(maxMemoryBytes);
         isTemporary = directory == null;
         try {
             if (directory != null) {
@@ -54,6 +49,11 @@ public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
                             + "; check the uploadDirectory setting",
                     e);
         }
+    }
+
+    /** Lowers the total for the chunks in memory. A larger chunk is read alone. Call before the transport starts. */
+    void limitMemory(long maxMemoryBytes) {
+        memory = new SnapshotMemory(Math.min(maxMemoryBytes, SnapshotMemory.DEFAULT_BYTES));
     }
 
     @Override

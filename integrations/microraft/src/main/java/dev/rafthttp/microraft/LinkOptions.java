@@ -4,6 +4,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.net.UrlHost;
+import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
@@ -116,6 +117,7 @@ final class LinkOptions {
             if (transport != null) {
                 transport.accept(options);
             }
+            uploads.limitMemory(TransportInternals.Builder.of(options).memoryLimit());
             return new TransportLink(local.id(), options.build(owner.callback), uploads);
         } catch (Throwable e) {
             uploads.close();

@@ -45,6 +45,9 @@ public interface TransportInternals extends RaftTransport {
         /** Returns the message size limit that results from the current settings. */
         int messageLimit();
 
+        /** Returns the size of the memory budget that results from the current settings. */
+        long memoryLimit();
+
         /**
          * Creates a {@code JettyRaftTransport} that delivers to a node instead of a callback.
          *
