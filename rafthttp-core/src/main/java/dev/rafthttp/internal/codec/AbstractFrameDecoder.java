@@ -181,7 +181,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
             return null;
         }
         long total = decodedBytes + MessageSize.ENTRY_BYTES + MessageSize.DATA_BYTES + length;
-        Entry entry = reserve(total, out) ? reader.read(in, at, length) : null;
+        Entry entry = reserve(total, 0, out) ? reader.read(in, at, length) : null;
         if (entry != null) {
             decodedBytes = total;
             at += length;
@@ -206,7 +206,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
         if (isPart || length > UNSCANNED_BYTES) {
             long total = MessageSize.heapBytesToParse(
                     builder.getDescriptorForType(), encoded, decodedBytes, maxDecodedBytes);
-            if (!reserve(total, out)) {
+            if (!reserve(total, 0, out)) {
                 return false;
             }
             decodedBytes = total;
@@ -233,10 +233,14 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
         int needed = collected + available;
         if (needed > body.length) {
             int capacity = Buffers.grownCapacity(needed, largestBody, length);
-            if (!reserve(decodedBytes + capacity, out)) {
+            if (!reserve(decodedBytes + capacity, body.length, out)) {
                 return false;
             }
             body = Arrays.copyOf(body, capacity);
+            // Release the old array.
+            if (!reserve(decodedBytes + capacity, 0, out)) {
+                return false;
+            }
         }
         in.get(at, body, collected, available);
         at += available;
@@ -244,7 +248,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
         return collected == length;
     }
 
-    private boolean reserve(long totalBytes, FrameSink out) {
+    private boolean reserve(long totalBytes, int copiedBytes, FrameSink out) {
         if (totalBytes <= DecoderMemory.FREE_BYTES) {
             return true;
         }
@@ -252,7 +256,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
             throw new FrameTooLargeException(
                     "decoded frame at offset " + offset() + " would exceed the limit of " + maxDecodedBytes + " bytes");
         }
-        return out.reserve(totalBytes);
+        return out.reserve(totalBytes, copiedBytes);
     }
 
     /** Passes a complete message to the sink, and returns whether to continue. */

@@ -108,8 +108,8 @@ public final class BlockDecoder implements FrameDecoder {
         }
 
         @Override
-        public boolean reserve(long totalBytes) {
-            isPaused = !Objects.requireNonNull(next).reserve(totalBytes);
+        public boolean reserve(long totalBytes, int copiedBytes) {
+            isPaused = !Objects.requireNonNull(next).reserve(totalBytes, copiedBytes);
             return !isPaused;
         }
 

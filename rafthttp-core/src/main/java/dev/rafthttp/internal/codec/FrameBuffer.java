@@ -414,7 +414,10 @@ public final class FrameBuffer {
     /** Empties the buffer without recycling its arrays, because a failed write may still be reading them. */
     public void discard() {
         pages.clear();
-        window = null;
+        if (window != null) {
+            // Pooled pages still refer to the window, so dropping it would not free the data that it references.
+            window.discard();
+        }
         clear();
     }
 

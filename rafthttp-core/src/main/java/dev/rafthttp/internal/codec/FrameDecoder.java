@@ -56,8 +56,13 @@ public interface FrameDecoder extends AutoCloseable {
 
         void linkHeartbeat();
 
-        /** Reserves heap for the current frame. Returns false to pause decoding. */
-        default boolean reserve(long totalBytes) {
+        /**
+         * Reserves heap for the current frame. Returns false to pause decoding.
+         *
+         * @param copiedBytes the size of an array that is about to be replaced by a larger one. It is needed in
+         *     addition to the total, until the next call
+         */
+        default boolean reserve(long totalBytes, int copiedBytes) {
             return true;
         }
 

@@ -222,8 +222,8 @@ public final class GroupDecoder implements FrameDecoder {
         }
 
         @Override
-        public boolean reserve(long totalBytes) {
-            return sink().reserve(totalBytes);
+        public boolean reserve(long totalBytes, int copiedBytes) {
+            return sink().reserve(totalBytes, copiedBytes);
         }
 
         @Override

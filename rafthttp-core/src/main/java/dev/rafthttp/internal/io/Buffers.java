@@ -11,8 +11,8 @@ public final class Buffers {
     private Buffers() {}
 
     /**
-     * Returns the next capacity of an array that collects a body. The old array is outside the memory budget while it
-     * is being copied, so no array but the last exceeds half of the body.
+     * Returns the next capacity of an array that collects a body. Both arrays are in memory while the old one is being
+     * copied, so no array but the last exceeds half of the body.
      *
      * @param needed the bytes that the array must hold now
      * @param minCapacity a capacity that may be allocated before that many bytes have arrived

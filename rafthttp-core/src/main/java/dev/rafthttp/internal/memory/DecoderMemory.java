@@ -70,6 +70,8 @@ public final class DecoderMemory {
 
         @GuardedBy("DecoderMemory.this") private long charged;
 
+        @GuardedBy("DecoderMemory.this") private long inTransit;
+
         @GuardedBy("DecoderMemory.this") private boolean retained;
 
         @GuardedBy("DecoderMemory.this") private boolean closed;
@@ -89,13 +91,18 @@ public final class DecoderMemory {
          * must also retry periodically, because other consumers release memory without a notification.
          *
          * @param totalBytes the total size of the reservation, including bytes already reserved
+         * @param copiedBytes charged in addition, until a call with 0. They are not taken from the pool, because they
+         *     are needed only during a copy
          * @return whether the memory was granted
          */
-        public boolean tryReserve(long totalBytes) {
+        public boolean tryReserve(long totalBytes, int copiedBytes) {
             long needed = totalBytes - FREE_BYTES;
             long missing;
             synchronized (DecoderMemory.this) {
-                if (closed || needed <= charged) {
+                if (charged > granted) {
+                    setCharged(granted);
+                }
+                if (closed || needed + copiedBytes <= charged) {
                     return !closed;
                 }
                 inUse = true;
@@ -108,19 +115,22 @@ public final class DecoderMemory {
                     }
                     waiting.remove(this);
                 }
-                missing = needed - charged;
+                missing = granted + copiedBytes - charged;
             }
             // The two privileged streams (one per stream type) may together need the whole budget. Waiting streams can
             // still hold pool memory and block buffers, so raise the limit by that amount. Otherwise the waiting
             // streams could block the privileged ones.
             long limit = budget.maxBytes() + 2 * (poolBytes + MessageSize.HEAP_ALLOWANCE) + budget.blockBufferBytes();
-            return budget.reclaim(limit - missing, 0) && chargeGranted();
+            return budget.reclaim(limit - missing, 0) && tryCharge(missing, limit);
         }
 
-        private boolean chargeGranted() {
+        private boolean tryCharge(long bytes, long limit) {
             synchronized (DecoderMemory.this) {
-                setCharged(granted);
-                return !closed;
+                if (closed || !budget.tryCharge(bytes, limit)) {
+                    return false;
+                }
+                charged += bytes;
+                return true;
             }
         }
 
@@ -132,13 +142,19 @@ public final class DecoderMemory {
             charged = bytes;
         }
 
+        @GuardedBy("DecoderMemory.this") private void setInTransit(long bytes) {
+            budget.addInTransit(bytes - inTransit);
+            inTransit = bytes;
+        }
+
         /**
-         * Stops charging the decoded message to this reservation, because the recipient may charge it instead. The
-         * caller must then call {@link #release} or {@link #retain}.
+         * Stops charging the decoded message to this reservation, because the recipient may charge it instead. It is
+         * {@linkplain MemoryBudget#addInTransit in transit} until the caller calls {@link #release} or {@link #retain}.
          */
         public void beginDelivery() {
             if (inUse) {
                 synchronized (DecoderMemory.this) {
+                    setInTransit(charged);
                     setCharged(0);
                 }
             }
@@ -152,6 +168,7 @@ public final class DecoderMemory {
             synchronized (DecoderMemory.this) {
                 retained = granted > 0;
                 setCharged(granted);
+                setInTransit(0);
             }
         }
 
@@ -168,6 +185,7 @@ public final class DecoderMemory {
                     pooledBytes -= granted;
                 }
                 setCharged(0);
+                setInTransit(0);
                 granted = 0;
                 retained = false;
                 inUse = false;

@@ -66,6 +66,7 @@ public final class MemoryBudget {
 
     private final long maxBytes;
     private final AtomicLong usedBytes;
+    private final AtomicLong inTransitBytes;
     private final AtomicLong blockBufferBytes;
     private final AtomicInteger peers;
     private final List<Reclaimable> consumers;
@@ -89,7 +90,10 @@ public final class MemoryBudget {
         /** Drops queued messages until the given number of bytes is released or no droppable message remains. */
         void dropQueued(long bytes);
 
-        /** Aborts the writes in flight and releases their memory before returning. */
+        /**
+         * Aborts the writes in flight and releases their charge before returning. Their memory is {@linkplain
+         * #addInTransit in transit} until the writer has dropped it.
+         */
         void abortWrites();
     }
 
@@ -115,6 +119,7 @@ public final class MemoryBudget {
     public MemoryBudget(long maxBytes) {
         this.maxBytes = maxBytes;
         this.usedBytes = new AtomicLong();
+        this.inTransitBytes = new AtomicLong();
         this.blockBufferBytes = new AtomicLong();
         this.peers = new AtomicInteger();
         this.consumers = new CopyOnWriteArrayList<>();
@@ -130,6 +135,7 @@ public final class MemoryBudget {
     private MemoryBudget(MemoryBudget shared) {
         this.maxBytes = shared.maxBytes;
         this.usedBytes = shared.usedBytes;
+        this.inTransitBytes = shared.inTransitBytes;
         this.blockBufferBytes = shared.blockBufferBytes;
         this.peers = shared.peers;
         this.consumers = shared.consumers;
@@ -154,16 +160,15 @@ public final class MemoryBudget {
 
     /**
      * Returns the budget for a heap size: half of the heap, or less if the other half is too small for {@link
-     * #RESERVED_HEAP_BYTES} plus half of the budget. That reserve covers the short-lived memory that can be outside
-     * the limit at the same time, which is at most 9/16 of the budget:
+     * #RESERVED_HEAP_BYTES} plus half of the budget. That half covers the memory that can be outside the limit at the
+     * same time:
      *
      * <ul>
-     *   <li>3/8 for the old arrays of growing buffers: half of the largest message for each of the two privileged
-     *       streams, and for a sidecar's session.
-     *   <li>1/8 for the two pools of {@link DecoderMemory}, which may exceed the limit, and 1/16 for their old arrays.
+     *   <li>1/8 of the budget for the two pools of {@link DecoderMemory}, which may exceed the limit.
+     *   <li>1/8 for the old array of a sidecar session's growing buffer, which is half of the largest message.
+     *   <li>The remaining 1/4 for one largest message that is {@linkplain #addInTransit in transit} while a sender or a
+     *       request, which cannot wait, already uses its charge. Several at once draw on {@link #RESERVED_HEAP_BYTES}.
      * </ul>
-     *
-     * <p>On heaps below 147 MiB, the last sixteenth comes out of {@link #RESERVED_HEAP_BYTES}, and is at most 4 MiB.
      */
     private static long bytesFor(long heapBytes) {
         return Math.max(heapBytes / 8, Math.min(heapBytes / 2, (heapBytes - RESERVED_HEAP_BYTES) / 3 * 2));
@@ -321,6 +326,29 @@ public final class MemoryBudget {
         long used = usedBytes.addAndGet(bytes);
         assert used >= 0 : Invariants.violation("the memory budget has " + used + " bytes in use");
         ledger.record(bytes);
+    }
+
+    /** Adds to the used memory if that, together with the memory in transit, stays within the limit. */
+    boolean tryCharge(long bytes, long limit) {
+        long used;
+        do {
+            used = usedBytes.get();
+            if (used + inTransitBytes.get() + bytes > limit) {
+                return false;
+            }
+        } while (!usedBytes.compareAndSet(used, used + bytes));
+        ledger.record(bytes);
+        return true;
+    }
+
+    /**
+     * Records memory that is about to lose its charge but is still reachable: a decoded message on its way to the
+     * recipient, or an aborted write. It causes no drops, because it is freed or charged again within moments, but
+     * streams wait for it before they allocate. A negative size ends the transit. May be called with a lock held.
+     */
+    public void addInTransit(long bytes) {
+        long total = inTransitBytes.addAndGet(bytes);
+        assert total >= 0 : Invariants.violation("the memory budget has " + total + " bytes in transit");
     }
 
     /** Subtracts from the used memory. May be called with a lock held. */

@@ -265,6 +265,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         private List<QueuedMessage> messages = new ArrayList<>();
 
         private long bytes;
+        private long inTransitBytes;
 
         private int count;
         private long size;
@@ -305,9 +306,22 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
          * Releases the memory and resumes the sources that are waiting for these messages. Idempotent and thread-safe.
          */
         public void release() {
+            release(false);
+        }
+
+        /** @param isInUse whether the consumer still refers to the messages, and has yet to release them */
+        private void release(boolean isInUse) {
             synchronized (MessageQueue.this) {
+                if (!isInUse && inTransitBytes > 0) {
+                    budget.addInTransit(-inTransitBytes);
+                    inTransitBytes = 0;
+                }
                 if (!inFlight.remove(this)) {
                     return;
+                }
+                if (isInUse) {
+                    inTransitBytes = bytes;
+                    budget.addInTransit(bytes);
                 }
                 charge(-bytes);
             }
@@ -356,7 +370,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
             if (dequeued.abort != null) {
                 dequeued.abort.accept(new MemoryLimitException(
                         "memory limit exceeded while the peer was not reading (" + budget + ")"));
-                dequeued.release();
+                dequeued.release(true);
             }
         }
     }

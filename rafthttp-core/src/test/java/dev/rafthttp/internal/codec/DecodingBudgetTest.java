@@ -93,7 +93,6 @@ class DecodingBudgetTest {
         assertThat(denying.allowsLongSteps).isTrue();
     }
 
-    /** While the buffer grows, the old one is live but not reserved. */
     @ParameterizedTest
     @ValueSource(ints = {MIB, 3 * MIB, 4 * MIB + 1, 5 * MIB, 7 * MIB})
     void shouldGrowBufferToFullSizeFromAtMostHalf(int size) {
@@ -119,7 +118,7 @@ class DecodingBudgetTest {
         private boolean denied;
 
         @Override
-        public boolean reserve(long totalBytes) {
+        public boolean reserve(long totalBytes, int copiedBytes) {
             denied = totalBytes > reserved;
             reserved = Math.max(reserved, totalBytes);
             return !denied;

@@ -28,27 +28,27 @@ class DecoderMemoryTest {
     void shouldGrantReleasedMemoryToLongestWaitingStream() {
         Reservation first = open("first");
         Reservation second = open("second");
-        assertThat(first.tryReserve(8 * MIB)).isTrue();
-        assertThat(second.tryReserve(8 * MIB)).isFalse();
-        assertThat(open("third").tryReserve(8 * MIB)).isFalse();
+        assertThat(first.tryReserve(8 * MIB, 0)).isTrue();
+        assertThat(second.tryReserve(8 * MIB, 0)).isFalse();
+        assertThat(open("third").tryReserve(8 * MIB, 0)).isFalse();
         assertThat(first.contendedBytes()).isGreaterThan(7 * MIB);
 
         first.release();
 
         assertThat(woken).containsExactly("second");
-        assertThat(first.tryReserve(8 * MIB)).isFalse();
-        assertThat(second.tryReserve(8 * MIB)).isTrue();
+        assertThat(first.tryReserve(8 * MIB, 0)).isFalse();
+        assertThat(second.tryReserve(8 * MIB, 0)).isTrue();
     }
 
     @Test
     void shouldNotStarveOtherStreamsWhenLargeMsgAppsWait() {
         for (int i = 0; i < 3; i++) {
             Reservation large = open("large");
-            IntStream.range(16, 24).forEach(shift -> large.tryReserve(1 << shift));
+            IntStream.range(16, 24).forEach(shift -> large.tryReserve(1 << shift, 0));
         }
 
-        assertThat(open("small").tryReserve(100_000)).isTrue();
-        assertThat(budget.reserveForStream(StreamType.MESSAGE, () -> {}).tryReserve(16 * MIB))
+        assertThat(open("small").tryReserve(100_000, 0)).isTrue();
+        assertThat(budget.reserveForStream(StreamType.MESSAGE, () -> {}).tryReserve(16 * MIB, 0))
                 .isTrue();
     }
 
@@ -56,13 +56,27 @@ class DecoderMemoryTest {
     void shouldGrantMemoryToOneStreamWhenBlockBuffersExhaustBudget() {
         budget.chargeBlockBuffer(budget.maxBytes());
 
-        assertThat(open("privileged").tryReserve(8 * MIB)).isTrue();
+        assertThat(open("privileged").tryReserve(8 * MIB, 0)).isTrue();
+    }
+
+    @Test
+    void shouldWaitForMemoryOfMessageThatIsBeingDelivered() {
+        Reservation delivering = open("delivering");
+        Reservation next = budget.reserveForStream(StreamType.MESSAGE, () -> {});
+        budget.charge(24 * MIB);
+        assertThat(delivering.tryReserve(8 * MIB, 0)).isTrue();
+
+        delivering.beginDelivery();
+        assertThat(next.tryReserve(8 * MIB, 0)).isFalse();
+
+        delivering.release();
+        assertThat(next.tryReserve(8 * MIB, 0)).isTrue();
     }
 
     @Test
     void shouldKeepMemoryReservedForRetainedMessageAfterClose() {
         Reservation stream = open("stream");
-        stream.tryReserve(8 * MIB);
+        stream.tryReserve(8 * MIB, 0);
         stream.beginDelivery();
         assertThat(budget.usedBytes()).isZero();
 
@@ -88,7 +102,7 @@ class DecoderMemoryTest {
             boolean progress = false;
             for (Reservation stream : List.copyOf(unfinished.keySet())) {
                 long next = Math.min(largest, unfinished.getOrDefault(stream, 0L) + (1L << (14 + random.nextInt(10))));
-                if (stream.tryReserve(next)) {
+                if (stream.tryReserve(next, 0)) {
                     progress = true;
                     unfinished.put(stream, next);
                     assertThat(budget.usedBytes()).isLessThan(budget.maxBytes() / 7 * 8);

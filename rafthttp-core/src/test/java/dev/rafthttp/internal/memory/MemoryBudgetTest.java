@@ -190,7 +190,7 @@ class MemoryBudgetTest {
 
         budget.requests().open().reserve(16 * MIB);
 
-        assertThat(budget.reserveForStream(StreamType.MSGAPP, () -> {}).tryReserve(64 * MIB))
+        assertThat(budget.reserveForStream(StreamType.MSGAPP, () -> {}).tryReserve(64 * MIB, 0))
                 .isTrue();
     }
 

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.memory.DecoderMemory;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
@@ -48,6 +50,21 @@ class MessageQueueTest {
         Stream.of(app(1), heartbeat(1), app(2), heartbeat(2)).forEach(message -> queue.offer(queued(message)));
 
         assertThat(messagesOf(poll(MIB))).containsExactly(heartbeat(1), heartbeat(2), app(1), app(2));
+    }
+
+    @Test
+    void shouldKeepAbortedWriteFromStreamsUntilWriterReleasesIt() {
+        DecoderMemory.Reservation stream = budget.reserveForStream(StreamType.MSGAPP, () -> {});
+        queue.offer(queued(app(1, 8 * MIB)));
+        MessageQueue.Dequeued writing = Objects.requireNonNull(queue.poll(0, true, cause -> {}));
+        budget.charge(52 * MIB);
+
+        queue.abortWrites();
+        assertThat(budget.usedBytes()).isEqualTo(52 * MIB);
+        assertThat(stream.tryReserve(16 * MIB, 0)).isFalse();
+
+        writing.release();
+        assertThat(stream.tryReserve(16 * MIB, 0)).isTrue();
     }
 
     @Test

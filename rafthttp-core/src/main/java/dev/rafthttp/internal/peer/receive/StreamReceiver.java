@@ -326,8 +326,8 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     }
 
     @Override
-    public boolean reserve(long totalBytes) {
-        if (memory.tryReserve(totalBytes)) {
+    public boolean reserve(long totalBytes, int copiedBytes) {
+        if (memory.tryReserve(totalBytes, copiedBytes)) {
             return true;
         }
         enter(State.AWAITING_MEMORY);

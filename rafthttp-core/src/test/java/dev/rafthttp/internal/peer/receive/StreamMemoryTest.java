@@ -25,7 +25,7 @@ class StreamMemoryTest {
     @Test
     void shouldPauseInsteadOfClosingWhileAnotherStreamHoldsMemory() {
         harness.peer.start();
-        otherStream.tryReserve(2 * MIB);
+        otherStream.tryReserve(2 * MIB, 0);
 
         reader.read(frames(app(1, MIB)));
         harness.pass(10_000);
@@ -38,11 +38,31 @@ class StreamMemoryTest {
     }
 
     @Test
+    void shouldPauseUntilBothArraysOfGrowingBufferFit() {
+        harness.peer.start();
+        ByteBuffer frame = frames(app(1, 3 * MIB / 2));
+        int last = frame.remaining() - 1;
+        // Streams may use 9 1/8 MiB. That leaves room for the message, but not for half of it in addition.
+        long others = 29 * MIB / 4;
+        budget.charge(others);
+
+        reader.read(frame.slice(0, MIB / 2));
+        reader.read(frame.slice(MIB / 2, last - MIB / 2));
+        assertThat(reader.isWaiting()).isTrue();
+
+        budget.release(others);
+        harness.pass(1_000);
+        assertThat(budget.usedBytes()).isBetween((long) MIB, 3L * MIB / 2);
+        reader.read(frame.slice(last, 1));
+        assertThat(harness.processed()).containsExactly("MsgApp 1");
+    }
+
+    @Test
     void shouldCloseSlowStreamWhenAnotherStreamNeedsMemory() {
         harness.peer.start();
         ByteBuffer frame = frames(app(1, 2 * MIB));
         reader.read(frame.slice(0, MIB));
-        assertThat(otherStream.tryReserve(2 * MIB)).isFalse();
+        assertThat(otherStream.tryReserve(2 * MIB, 0)).isFalse();
 
         for (int i = 0; i < 30 && reader.closeCause() == null; i++) {
             reader.read(frame.slice(MIB + i * 10_000, 10_000));
@@ -50,7 +70,7 @@ class StreamMemoryTest {
         }
 
         assertThat(reader.closeCause()).isInstanceOf(MemoryLimitException.class);
-        assertThat(otherStream.tryReserve(2 * MIB)).isTrue();
+        assertThat(otherStream.tryReserve(2 * MIB, 0)).isTrue();
     }
 
     @Test
