@@ -7,22 +7,20 @@ import com.google.protobuf.ByteString;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus;
-import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.TcpProxy;
+import dev.rafthttp.transport.fixture.MessageLoad;
+import dev.rafthttp.transport.fixture.TestMember;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -43,15 +41,11 @@ class BrokenStreamIT {
     private static final long SENDER = 1;
     private static final long RECEIVER = 2;
 
-    private final List<String> violations = Collections.synchronizedList(new ArrayList<>());
-    /**
-     * The last index received for each lane and message type. Types are tracked separately because urgent messages may
-     * overtake others.
-     */
-    private final Map<String, Long> last = new ConcurrentHashMap<>();
+    private static final int DATA_BYTES = 128;
 
-    private final Set<Long> seen = Collections.synchronizedSet(new HashSet<>());
-    private final AtomicLong received = new AtomicLong();
+    @AutoClose
+    private final MessageLoad load = new MessageLoad();
+
     private final AtomicLong lastReceivedNanos = new AtomicLong();
 
     @ParameterizedTest
@@ -72,17 +66,12 @@ class BrokenStreamIT {
                 TcpProxy link = new TcpProxy(isPush ? receiver.url() : sender.url())) {
             receiver.addPeer(sender, isPush ? sender.url() : link.url());
             sender.addPeer(receiver, isPush ? link.url() : receiver.url());
-            await().until(() ->
-                    sender.isAttached(receiver.id(), Lane.MSGAPP) && sender.isAttached(receiver.id(), Lane.MESSAGE));
+            sender.awaitStreamsTo(receiver);
 
-            AtomicBoolean stop = new AtomicBoolean();
-            AtomicLong sent = new AtomicLong();
-            Thread producer = new Thread(() -> produce(sender, stop, sent), "producer");
-            producer.setUncaughtExceptionHandler((thread, thrown) -> violations.add("send threw " + thrown));
-            producer.start();
+            produce(sender, receiver);
             List<Long> pausesNanos = new ArrayList<>();
             for (int cut = 0; cut < cuts; cut++) {
-                long until = received.get() + 1 + random.nextInt(MAX_MESSAGES_A_CUT);
+                long until = load.received() + 1 + random.nextInt(MAX_MESSAGES_A_CUT);
                 awaitReceived(until);
                 long cutNanos = System.nanoTime();
                 link.cut();
@@ -93,11 +82,10 @@ class BrokenStreamIT {
                         .until(() -> lastReceivedNanos.get() - cutNanos > TimeUnit.MILLISECONDS.toNanos(20));
                 pausesNanos.add(lastReceivedNanos.get() - cutNanos);
             }
-            stop.set(true);
-            producer.join();
+            load.stop();
             await().atMost(30, TimeUnit.SECONDS)
-                    .untilAsserted(() -> assertThat(inFlight(sender, receiver, sent.get()))
-                            .as(() -> "in flight, of " + sent + ": "
+                    .untilAsserted(() -> assertThat(inFlight(sender, receiver, load.sent()))
+                            .as(() -> "in flight, of " + load.sent() + ": "
                                     + sender.statusOf(receiver.id()).lanes())
                             .isZero());
 
@@ -108,18 +96,18 @@ class BrokenStreamIT {
                     dialect.label(),
                     cuts,
                     SEED,
-                    sent.get(),
-                    received.get(),
+                    load.sent(),
+                    load.received(),
                     account(sender, receiver),
                     TimeUnit.NANOSECONDS.toMillis(pausesNanos.get(cuts / 2)),
                     TimeUnit.NANOSECONDS.toMillis(pausesNanos.get(cuts - 1)));
-            assertThat(violations).as("seed " + SEED).isEmpty();
+            load.assertIntactAndInOrder();
             Account account = account(sender, receiver);
             assertThat(account.inDoubt + account.dropped)
                     .as("messages lost to dropped connections")
                     .isPositive();
-            assertThat(account.carried + account.inDoubt + account.dropped).isEqualTo(sent.get());
-            await().untilAsserted(() -> assertThat(received.get())
+            assertThat(account.carried + account.inDoubt + account.dropped).isEqualTo(load.sent());
+            await().untilAsserted(() -> assertThat(load.received())
                     .isBetween(isPush ? account.carried : cuts, account.carried + account.inDoubt));
         }
     }
@@ -127,54 +115,25 @@ class BrokenStreamIT {
     private void awaitReceived(long count) {
         await().pollInterval(1, TimeUnit.MILLISECONDS)
                 .atMost(30, TimeUnit.SECONDS)
-                .until(() -> received.get() >= count);
+                .until(() -> load.received() >= count);
     }
 
-    /** Sends numbered MsgApp and MsgHeartbeatResp messages alternately. */
-    private void produce(TestMember sender, AtomicBoolean stop, AtomicLong sent) {
-        while (!stop.get()) {
-            long number = sent.incrementAndGet();
-            sender.transport().send(number % 2 == 0 ? msgApp(number) : heartbeatResponse(number));
-            if (number % 64 == 0) {
-                LockSupport.parkNanos(500_000);
+    /** Sends MsgApp and MsgHeartbeatResp messages alternately, each with other data than its neighbors. */
+    private void produce(TestMember sender, TestMember receiver) {
+        byte[] bytes = new byte[1 << 16];
+        new Random(SEED).nextBytes(bytes);
+        ByteString data = ByteString.copyFrom(bytes);
+        load.every(Duration.ofMillis(1), () -> {
+            for (int i = 0; i < 64; i++) {
+                int start = (int) (load.sent() % (bytes.length - DATA_BYTES));
+                MessageType type = i % 2 == 0 ? MessageType.MsgApp : MessageType.MsgHeartbeatResp;
+                load.send(sender, receiver, type, data.substring(start, start + DATA_BYTES));
             }
-        }
-    }
-
-    private static Message msgApp(long number) {
-        return TestMember.message(MessageType.MsgApp, SENDER, RECEIVER, number).toBuilder()
-                .setLogTerm(1)
-                .addEntries(Entry.newBuilder().setTerm(1).setIndex(number + 1).setData(dataOf(number)))
-                .build();
-    }
-
-    private static Message heartbeatResponse(long number) {
-        return TestMember.message(MessageType.MsgHeartbeatResp, SENDER, RECEIVER, number).toBuilder()
-                .setContext(dataOf(number))
-                .build();
-    }
-
-    /** Returns a payload unique to the message number. */
-    private static ByteString dataOf(long number) {
-        byte[] data = new byte[128];
-        new Random(number).nextBytes(data);
-        return ByteString.copyFrom(data);
+        });
     }
 
     private void receive(Lane lane, Message message) {
-        long number = message.getIndex();
-        if (!message.equals(number % 2 == 0 ? msgApp(number) : heartbeatResponse(number))) {
-            violations.add("altered: " + message);
-        }
-        if (!seen.add(number)) {
-            violations.add("repeated on " + lane + ": " + number);
-        }
-        Long before = last.put(lane + " " + message.getType(), number);
-        // Posts may be reordered, but each stream lane must preserve message order, even across reconnects.
-        if (lane != Lane.PIPELINE && before != null && before >= number) {
-            violations.add("reordered on " + lane + ": " + number + " after " + before);
-        }
-        received.incrementAndGet();
+        load.process(lane, message);
         lastReceivedNanos.set(System.nanoTime());
     }
 

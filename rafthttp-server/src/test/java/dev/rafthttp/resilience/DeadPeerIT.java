@@ -12,6 +12,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Jvm;
+import dev.rafthttp.transport.fixture.TestMember;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.InetAddress;

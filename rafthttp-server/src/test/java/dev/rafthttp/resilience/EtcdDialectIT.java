@@ -7,6 +7,7 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.transport.fixture.TestMember;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;

@@ -13,6 +13,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.RawConnection;
 import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.transport.JettyRaftTransport;
+import dev.rafthttp.transport.fixture.TestMember;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;

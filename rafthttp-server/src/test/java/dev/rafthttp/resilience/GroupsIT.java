@@ -23,6 +23,7 @@ import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.FileSnapshotStore.Key;
+import dev.rafthttp.testkit.HttpProxy;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.nio.file.Path;

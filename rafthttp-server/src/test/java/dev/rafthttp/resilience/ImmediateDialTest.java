@@ -11,6 +11,7 @@ import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
+import dev.rafthttp.transport.fixture.TestMember;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

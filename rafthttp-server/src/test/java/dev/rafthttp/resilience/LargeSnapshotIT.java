@@ -16,6 +16,7 @@ import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.transport.JettyRaftTransport;
+import dev.rafthttp.transport.fixture.TestMember;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;

@@ -15,6 +15,7 @@ import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.RawConnection;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.transport.fixture.TestMember;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;

@@ -3,6 +3,8 @@ package dev.rafthttp.resilience;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.testkit.HttpProxy;
+import dev.rafthttp.transport.fixture.TestMember;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -25,8 +27,9 @@ class OverloadedPeerIT extends ProxyFixture {
 
     @Test
     void shouldKeepStreamingWhenDialsTimeOutDuringStall() {
-        proxy.beforeResponse =
-                () -> await().atMost(TIMEOUT).until(() -> !warnings().isEmpty());
+        proxy.tcp()
+                .beforeResponse(
+                        () -> await().atMost(TIMEOUT).until(() -> !warnings().isEmpty()));
 
         connect(HttpProxy.Chunked.PASSED);
 
@@ -38,12 +41,12 @@ class OverloadedPeerIT extends ProxyFixture {
     @Test
     void shouldKeepStreamingWhenPeerSlowsDownDuringRenewal() {
         AtomicInteger slowResponses = new AtomicInteger();
-        proxy.beforeResponse = () -> {
+        proxy.tcp().beforeResponse(() -> {
             if (proxy.renewals.get() > 0) {
                 LockSupport.parkNanos(Duration.ofMillis(250).toNanos());
                 slowResponses.incrementAndGet();
             }
-        };
+        });
 
         connect(HttpProxy.Chunked.PASSED);
 

@@ -14,6 +14,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.transport.JettyRaftTransport;
+import dev.rafthttp.transport.fixture.TestMember;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;

@@ -28,6 +28,7 @@ import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.AllowedPeers;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.transport.JettyRaftTransport;
+import dev.rafthttp.transport.fixture.TestMember;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,6 +2,7 @@ package dev.rafthttp.resilience;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.testkit.HttpProxy;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;

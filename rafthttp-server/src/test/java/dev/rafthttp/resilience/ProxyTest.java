@@ -3,6 +3,7 @@ package dev.rafthttp.resilience;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.testkit.HttpProxy;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 

@@ -19,6 +19,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.SocketServer;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.transport.JettyRaftTransport;
+import dev.rafthttp.transport.fixture.TestMember;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;

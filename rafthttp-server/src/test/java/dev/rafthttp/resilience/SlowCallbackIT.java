@@ -7,9 +7,11 @@ import com.google.protobuf.ByteString;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.fixture.Backpressure;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.transport.fixture.TestMember;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -29,22 +31,19 @@ class SlowCallbackIT {
 
     private final AtomicLong msgApps = new AtomicLong();
     private final AtomicLong heartbeats = new AtomicLong();
+    private final Backpressure backpressure = new Backpressure(this::receive);
 
     @Test
     void shouldApplyBackpressureWithoutInboundDropsWhenRaftBlocks() {
         try (TestMember receiver = new TestMember(
-                        2,
-                        this::receive,
-                        config -> TestMember.productionTimers(config).streamTimeout(STREAM_TIMEOUT));
+                                2, config -> TestMember.productionTimers(config).streamTimeout(STREAM_TIMEOUT))
+                        .onMessage(envelope -> backpressure.take(envelope.message()));
                 TestMember sender = new TestMember(
-                        1,
-                        (lane, message) -> {},
-                        config -> TestMember.productionTimers(config).streamTimeout(STREAM_TIMEOUT))) {
-            receiver.backpressure.holdWhen(message -> message.getType() == MessageType.MsgApp);
+                        1, config -> TestMember.productionTimers(config).streamTimeout(STREAM_TIMEOUT))) {
+            backpressure.holdWhen(message -> message.getType() == MessageType.MsgApp);
             receiver.addPeer(sender, sender.url());
             sender.addPeer(receiver, receiver.url());
-            await().until(() ->
-                    sender.isAttached(receiver.id(), Lane.MSGAPP) && sender.isAttached(receiver.id(), Lane.MESSAGE));
+            sender.awaitStreamsTo(receiver);
 
             ByteString data = ByteString.copyFrom(new byte[DATA_BYTES]);
             for (long index = 1; index <= MSG_APPS; index++) {
@@ -56,7 +55,7 @@ class SlowCallbackIT {
                     .pollInterval(Duration.ofMillis(50))
                     .atMost(Duration.ofMinutes(1))
                     .until(() -> {
-                        LaneStatus lane = lane(sender, receiver, Lane.MSGAPP);
+                        LaneStatus lane = sender.lane(receiver, Lane.MSGAPP);
                         assertThat(lane.queuedMessages()).isLessThanOrEqualTo(4_096);
 
                         assertThat(lane.attached())
@@ -75,20 +74,14 @@ class SlowCallbackIT {
                     .as("heartbeats delivered during backpressure")
                     .isGreaterThan(5);
 
-            receiver.backpressure.release();
-            LaneStatus lane = lane(sender, receiver, Lane.MSGAPP);
+            backpressure.release();
+            LaneStatus lane = sender.lane(receiver, Lane.MSGAPP);
             long dropped = lane.dropped().getOrDefault(DropReason.QUEUE_FULL, 0L);
             await().atMost(30, TimeUnit.SECONDS)
                     .untilAsserted(() -> assertThat(msgApps.get()).isEqualTo(MSG_APPS - dropped));
             assertThat(dropped).as("messages dropped by the full queue").isPositive();
-            assertThat(lane(sender, receiver, Lane.MSGAPP).inDoubt()).isZero();
+            assertThat(sender.lane(receiver, Lane.MSGAPP).inDoubt()).isZero();
         }
-    }
-
-    private static LaneStatus lane(TestMember sender, TestMember receiver, Lane lane) {
-        LaneStatus status = sender.statusOf(receiver.id()).lanes().get(lane);
-        assertThat(status).isNotNull();
-        return status;
     }
 
     private static Message msgApp(long index, ByteString data) {
@@ -98,7 +91,7 @@ class SlowCallbackIT {
                 .build();
     }
 
-    private void receive(Lane lane, Message message) {
+    private void receive(Message message) {
         if (message.getType() == MessageType.MsgApp) {
             msgApps.incrementAndGet();
         } else {

@@ -12,6 +12,7 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.transport.fixture.TestMember;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

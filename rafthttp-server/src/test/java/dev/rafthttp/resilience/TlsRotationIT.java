@@ -14,6 +14,8 @@ import dev.rafthttp.fixture.TestCa.Issued;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.transport.fixture.MessageLoad;
+import dev.rafthttp.transport.fixture.TestMember;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +24,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -47,7 +48,7 @@ class TlsRotationIT {
     private final LogLines streams = LogLines.named("dev.rafthttp.internal.peer.dial.StreamDialer");
     private final LogLines rejections = LogLines.named("dev.rafthttp.internal.server");
     private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.http");
-    private final SteadyLoad load = new SteadyLoad();
+    private final MessageLoad load = new MessageLoad();
     private final TestCa ca = new TestCa("ca");
     private final List<TestMember> members = new ArrayList<>();
 
@@ -74,7 +75,7 @@ class TlsRotationIT {
     private TestMember rotating(long id, RotatingFiles files, Dialect dialect) {
         TestMember member = new TestMember(
                 id,
-                load::received,
+                load::process,
                 config -> config.tls(files.files().toBuilder().renewal(RENEWAL).build())
                         .peerDialect(dialect)
                         // Raise the limits, because idle connections with old certificates linger for several seconds.
@@ -85,18 +86,12 @@ class TlsRotationIT {
         return member;
     }
 
-    private static boolean areAttached(TestMember from, TestMember to) {
-        return from.isAttached(to.id(), Lane.MSGAPP) && from.isAttached(to.id(), Lane.MESSAGE);
-    }
-
     private static boolean areDetached(TestMember from, TestMember to) {
         return !from.isAttached(to.id(), Lane.MSGAPP) && !from.isAttached(to.id(), Lane.MESSAGE);
     }
 
     private static void connect(TestMember one, TestMember two) {
-        one.addPeer(two, two.url());
-        two.addPeer(one, one.url());
-        await().atMost(TIMEOUT).until(() -> areAttached(one, two) && areAttached(two, one));
+        one.connect(two);
         await().atMost(TIMEOUT).until(() -> one.statusOf(two.id()).activeSince().isPresent());
     }
 
@@ -128,7 +123,7 @@ class TlsRotationIT {
                 .allSatisfy(line -> assertThat(line)
                         .contains("because the peer certificate is no longer trusted: certificate for \"CN=three\"")
                         .contains(" was revoked at "));
-        assertThat(areAttached(one, two) && areAttached(two, one)).isTrue();
+        assertThat(one.hasStreamsTo(two) && two.hasStreamsTo(one)).isTrue();
         assertThat(one.statusOf(two.id()).activeSince()).contains(since);
     }
 
@@ -172,6 +167,14 @@ class TlsRotationIT {
         }
     }
 
+    private void finishLoad() throws InterruptedException {
+        load.stop();
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(load.inFlight()).as("%s", load).isZero());
+        load.assertIntactAndInOrder();
+        load.assertOnStreams();
+    }
+
     private static void assertNothingLost(TestMember from, TestMember to) {
         assertThat(from.statusOf(to.id()).lanes()).allSatisfy((lane, status) -> {
             assertThat(status.dropped()).as("dropped on the %s lane", lane).isEmpty();
@@ -190,7 +193,8 @@ class TlsRotationIT {
         TestMember two = rotating(2, second, Dialect.PUSH);
         connect(one, two);
         Instant since = one.statusOf(two.id()).activeSince().orElseThrow();
-        Future<?> sending = load.start(members);
+        load.sendSteadily(one, two);
+        load.sendSteadily(two, one);
 
         for (int i = 0; i < 50; i++) {
             change(first::rotateLeaf);
@@ -208,8 +212,8 @@ class TlsRotationIT {
             old = next;
         }
 
-        long messages = load.finish(sending, TIMEOUT);
-        System.out.printf("%d messages during 100 rotations of certificates and 10 of the CA%n", messages);
+        finishLoad();
+        System.out.printf("%d messages during 100 rotations of certificates and 10 of the CA%n", load.sent());
         assertThat(load.missing()).isZero();
         assertNothingLost(one, two);
         assertNothingLost(two, one);
@@ -230,13 +234,14 @@ class TlsRotationIT {
         TestMember one = rotating(1, first, Dialect.ETCD);
         TestMember two = rotating(2, second, Dialect.ETCD);
         connect(one, two);
-        Future<?> sending = load.start(members);
+        load.sendSteadily(one, two);
+        load.sendSteadily(two, one);
 
         for (int i = 0; i < 5; i++) {
             awaitStreamsWith(first.rotateLeaf(), second.rotateLeaf());
         }
 
-        load.finish(sending, TIMEOUT);
+        finishLoad();
         long inDoubt = Stream.of(one.statusOf(two.id()), two.statusOf(one.id()))
                 .flatMap(peer -> peer.lanes().values().stream())
                 .mapToLong(PeerStatus.LaneStatus::inDoubt)
@@ -273,7 +278,7 @@ class TlsRotationIT {
 
         awaitLine(reason.startsWith("412") ? rejections : handshakes, reason);
         awaitLine(streams, "stream with peer 1: peer 1 ", " at " + one.url());
-        assertThat(areAttached(one, two) && areAttached(two, one)).isTrue();
+        assertThat(one.hasStreamsTo(two) && two.hasStreamsTo(one)).isTrue();
         assertThat(one.statusOf(two.id()).activeSince()).contains(since);
 
         second.rotateLeaf();

@@ -8,6 +8,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.transport.fixture.TestMember;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;

@@ -16,6 +16,7 @@ import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.transport.fixture.TestMember;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

@@ -8,13 +8,17 @@ import com.github.luben.zstd.ZstdInputStream;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.Checksums;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.Encoding;
 import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.fixture.MessageValues;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MsgAppV2Decoder;
+import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.Compression;
@@ -23,6 +27,7 @@ import dev.rafthttp.spi.Compression.Decompressor;
 import dev.rafthttp.testkit.KubernetesCorpus;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.transport.JettyRaftTransport;
+import dev.rafthttp.transport.fixture.TestMember;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
@@ -34,6 +39,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
@@ -53,19 +59,19 @@ class CompressedStreamsIT {
     private static final List<Lane> LANES = List.of(Lane.MSGAPP, Lane.MESSAGE);
 
     private final ZstdCompression zstd = new ZstdCompression();
-    private final List<Member> members = new ArrayList<>();
+    private final List<TestMember> members = new ArrayList<>();
     private final Random random = new Random(1);
 
     @AfterEach
     void closeAndVerifyNativeMemoryIsFreed() {
-        members.forEach(Member::close);
+        members.forEach(TestMember::close);
         awaitNativeBytes(0);
     }
 
     @Test
     void shouldCompressOnlyWhenBothMembersEnableCompression() throws Exception {
-        Member one = compressing(1);
-        Member before = start(2, builder -> builder);
+        TestMember one = compressing(1);
+        TestMember before = start(2, builder -> builder);
         one.connect(before);
         exchange(one, before);
         assertThat(encodings(one, before))
@@ -78,8 +84,8 @@ class CompressedStreamsIT {
                 .containsOnly(tuple(true, Optional.empty(), 0L, 0L, 0L));
 
         before.close();
-        one.transport.removePeer(before.id);
-        Member after = compressing(2);
+        one.transport().removePeer(before.id());
+        TestMember after = compressing(2);
         one.connect(after);
         exchange(one, after);
 
@@ -91,9 +97,10 @@ class CompressedStreamsIT {
 
     @Test
     void shouldCompressInBatchMode() throws Exception {
-        Member one = compressing(1);
+        TestMember one = compressing(1);
         ServletContextHandler context = new ServletContextHandler();
-        Member two = new Member(2, builder -> builder.compression(zstd), transport -> transport.mountOn(context));
+        TestMember two = TestMember.unstarted(new MemberId(2));
+        two.start(two.builder().compression(zstd).listen("127.0.0.1", 0), transport -> transport.mountOn(context));
         members.add(two);
         Server frontend = new Server(new InetSocketAddress("127.0.0.1", 0));
         frontend.setHandler(new Handler.Wrapper(context) {
@@ -108,10 +115,12 @@ class CompressedStreamsIT {
         });
         frontend.start();
         try {
-            two.transport.addPeer(one.id, List.of(one.url()));
-            one.transport.addPeer(
-                    two.id,
-                    List.of(URI.create("http://127.0.0.1:" + frontend.getURI().getPort())));
+            two.transport().addPeer(one.id(), List.of(one.url()));
+            one.transport()
+                    .addPeer(
+                            two.id(),
+                            List.of(URI.create(
+                                    "http://127.0.0.1:" + frontend.getURI().getPort())));
             one.awaitStreamsTo(two);
 
             send(one, two);
@@ -134,12 +143,12 @@ class CompressedStreamsIT {
     void shouldUseChecksumsOverTlsOnlyWhenForced(
             Checksums firstMemberChecksums, boolean expected, @TempDir Path directory) throws Exception {
         TestCa ca = new TestCa("ca");
-        Member one = start(
+        TestMember one = start(
                 1,
                 builder -> builder.compression(zstd)
                         .tls(ca.mutual(directory, "one", "127.0.0.1"))
                         .checksums(firstMemberChecksums));
-        Member two = start(2, builder -> builder.compression(zstd).tls(ca.mutual(directory, "two", "127.0.0.1")));
+        TestMember two = start(2, builder -> builder.compression(zstd).tls(ca.mutual(directory, "two", "127.0.0.1")));
         one.connect(two);
 
         exchange(one, two);
@@ -152,21 +161,21 @@ class CompressedStreamsIT {
     @CsvSource({"20, 536870912, decompresses to more than the limit", "21, 1024, too much memory"})
     void shouldCloseOnlyOffendingStreamWhenDecompressionExceedsLimits(int windowLog, int bytes, String expectedError)
             throws Exception {
-        Member victim = compressing(1);
-        Member honest = compressing(2);
+        TestMember victim = compressing(1);
+        TestMember honest = compressing(2);
         Hostile hostile = new Hostile(windowLog, bytes);
-        Member attacker = start(3, builder -> builder.compression(hostile));
+        TestMember attacker = start(3, builder -> builder.compression(hostile));
         victim.connect(honest);
         victim.connect(attacker);
 
         try (LogLines log = LogLines.named("dev.rafthttp")) {
-            attacker.transport.send(attacker.message(victim, MessageType.MsgApp, 1, text(Hostile.TRIGGER_BYTES)));
+            attacker.transport().send(message(attacker, victim, MessageType.MsgApp, 1, text(Hostile.TRIGGER_BYTES)));
 
             await().untilAsserted(() -> assertThat(log.warnings())
                     .anyMatch(line ->
-                            line.contains("msgapp stream from peer " + attacker.id) && line.contains(expectedError)));
+                            line.contains("msgapp stream from peer " + attacker.id()) && line.contains(expectedError)));
             exchange(victim, honest);
-            attacker.deliver(victim, attacker.message(victim, MessageType.MsgProp, 1, text(10)));
+            deliver(attacker, victim, message(attacker, victim, MessageType.MsgProp, 1, text(10)));
             assertThat(log.texts())
                     .filteredOn(line -> line.contains("closed the") && !line.contains("has been removed"))
                     .hasSize(1);
@@ -175,12 +184,12 @@ class CompressedStreamsIT {
 
     @Test
     void shouldAddAtMostOnePercentOverheadForRandomData() throws Exception {
-        Member one = compressing(1);
-        Member two = compressing(2);
+        TestMember one = compressing(1);
+        TestMember two = compressing(2);
         one.connect(two);
 
         for (int index = 0; index < 500; index++) {
-            one.deliver(two, one.message(two, MessageType.MsgApp, index, noise(4 << 10)));
+            deliver(one, two, message(one, two, MessageType.MsgApp, index, noise(4 << 10)));
         }
 
         assertThat(ratio(one.lane(two, Lane.MSGAPP).encoding())).isGreaterThan(1 / 1.01);
@@ -188,12 +197,12 @@ class CompressedStreamsIT {
 
     @Test
     void shouldCompressKubernetesTrafficAtLeastEightfold() throws Exception {
-        Member leader = compressing(KubernetesCorpus.LEADER);
-        Member follower = compressing(KubernetesCorpus.FOLLOWER);
+        TestMember leader = compressing(KubernetesCorpus.LEADER);
+        TestMember follower = compressing(KubernetesCorpus.FOLLOWER);
         leader.connect(follower);
 
         for (Message message : corpus(4 << 20)) {
-            leader.deliver(follower, message);
+            deliver(leader, follower, message);
         }
 
         assertThat(ratio(leader.lane(follower, Lane.MSGAPP).encoding())).isGreaterThan(8);
@@ -201,18 +210,18 @@ class CompressedStreamsIT {
 
     @Test
     void shouldNotLeakNativeMemoryWhenStreamsReopen() throws Exception {
-        Member one = compressing(1);
-        Member two = compressing(2);
+        TestMember one = compressing(1);
+        TestMember two = compressing(2);
         one.connect(two);
         long connectedNativeBytes = zstd.nativeBytes();
         assertThat(connectedNativeBytes).isBetween(1L, 4 * (4L << 20));
 
         for (int opened = 0; opened < 1_000; opened += 4) {
-            one.transport.removePeer(two.id);
-            two.transport.removePeer(one.id);
+            one.transport().removePeer(two.id());
+            two.transport().removePeer(one.id());
             awaitNativeBytes(0);
             one.connect(two);
-            one.deliver(two, one.message(two, MessageType.MsgApp, opened, text(20_000)));
+            deliver(one, two, message(one, two, MessageType.MsgApp, opened, text(20_000)));
             awaitNativeBytes(connectedNativeBytes);
         }
     }
@@ -222,17 +231,17 @@ class CompressedStreamsIT {
                 .untilAsserted(() -> assertThat(zstd.nativeBytes()).isEqualTo(expected));
     }
 
-    private Member compressing(long id) {
+    private TestMember compressing(long id) {
         return start(id, builder -> builder.compression(zstd));
     }
 
-    private Member start(long id, UnaryOperator<JettyRaftTransport.Builder> configured) {
-        Member member = new Member(id, configured, transport -> {});
+    private TestMember start(long id, UnaryOperator<JettyRaftTransport.Builder> configured) {
+        TestMember member = new TestMember(id, configured);
         members.add(member);
         return member;
     }
 
-    private void exchange(Member one, Member other) throws InterruptedException {
+    private void exchange(TestMember one, TestMember other) throws InterruptedException {
         send(one, other);
         send(other, one);
     }
@@ -241,18 +250,36 @@ class CompressedStreamsIT {
      * Sends small and large entries on both lanes. One entry wraps a read-only direct buffer, which protobuf does not
      * copy.
      */
-    private void send(Member from, Member to) throws InterruptedException {
+    private void send(TestMember from, TestMember to) throws InterruptedException {
         ByteString direct = UnsafeByteOperations.unsafeWrap(
                 ByteBuffer.allocateDirect(200_000).asReadOnlyBuffer());
         for (MessageType type : List.of(MessageType.MsgApp, MessageType.MsgProp)) {
             int index = 0;
             for (ByteString data : List.of(text(10), text(20_000), direct, text(1 << 20), noise(300_000), text(10))) {
-                from.deliver(to, from.message(to, type, index++, data));
+                deliver(from, to, message(from, to, type, index++, data));
             }
         }
     }
 
-    private static List<Encoding> encodings(Member one, Member other) {
+    /** Creates a message with one entry. A MsgApp uses the msgapp lane, and a MsgProp the message lane. */
+    private static Message message(TestMember from, TestMember to, MessageType type, long index, ByteString data) {
+        return TestMember.message(type, from.id().value(), to.id().value(), index).toBuilder()
+                .setLogTerm(1)
+                .setCommit(index)
+                .addEntries(Entry.newBuilder().setTerm(1).setIndex(index + 1).setData(data))
+                .build();
+    }
+
+    /** Waits for each delivery, which prevents consecutive messages from being batched into one write. */
+    private static void deliver(TestMember from, TestMember to, Message message) throws InterruptedException {
+        from.transport().send(message);
+        Envelope arrived = to.received.poll(1, TimeUnit.MINUTES);
+        assertThat(arrived != null && MessageValues.areEqual(message, arrived.message()))
+                .as("%s %d delivered unchanged", message.getType(), message.getIndex())
+                .isTrue();
+    }
+
+    private static List<Encoding> encodings(TestMember one, TestMember other) {
         return LANES.stream()
                 .flatMap(lane -> Stream.of(one.lane(other, lane), other.lane(one, lane)))
                 .map(LaneStatus::encoding)

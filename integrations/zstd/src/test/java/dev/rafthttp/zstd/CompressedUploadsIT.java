@@ -16,6 +16,7 @@ import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.FileSnapshotStore.Key;
 import dev.rafthttp.testkit.GeneratedData;
+import dev.rafthttp.transport.fixture.TestMember;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -52,7 +53,7 @@ class CompressedUploadsIT {
     private static final long CONTENT_BYTES = BYTES + MESSAGE.getSerializedSize() + Long.BYTES;
 
     private final ZstdCompression zstd = new ZstdCompression();
-    private final List<Member> members = new ArrayList<>();
+    private final List<TestMember> members = new ArrayList<>();
     private final FileSnapshotStore store;
     private final byte[] text;
 
@@ -65,7 +66,7 @@ class CompressedUploadsIT {
 
     @AfterEach
     void closeAndVerifyNativeMemoryIsFreed() {
-        members.forEach(Member::close);
+        members.forEach(TestMember::close);
         await().until(() -> zstd.nativeBytes() == 0);
     }
 
@@ -112,7 +113,7 @@ class CompressedUploadsIT {
             @Override
             public int read(byte[] into, int offset, int length) throws IOException {
                 await().atMost(TIMEOUT)
-                        .until(() -> members.get(1).transport.status().peers().get(0).snapshots().stream()
+                        .until(() -> members.get(1).transport().status().peers().get(0).snapshots().stream()
                                 .anyMatch(progress -> progress.bytes() >= BYTES / 3));
                 throw new IOException("simulated disk failure");
             }
@@ -125,21 +126,18 @@ class CompressedUploadsIT {
     }
 
     private void connect(boolean senderCompresses, boolean receiverCompresses) {
-        members.add(new Member(
-                1,
-                builder -> (senderCompresses ? builder.compression(zstd) : builder).snapshotTimeout(TIMEOUT),
-                transport -> {}));
-        members.add(new Member(
+        members.add(new TestMember(
+                1, builder -> (senderCompresses ? builder.compression(zstd) : builder).snapshotTimeout(TIMEOUT)));
+        members.add(new TestMember(
                 2,
                 builder -> (receiverCompresses ? builder.compression(zstd) : builder)
                         .snapshotTimeout(TIMEOUT)
-                        .snapshotReceiver(store),
-                transport -> {}));
+                        .snapshotReceiver(store)));
         members.get(0).connect(members.get(1));
     }
 
     private CompletionStage<Void> send(SnapshotSource data) {
-        return members.get(0).transport.sendSnapshot(Envelope.of(MESSAGE), data);
+        return members.get(0).transport().sendSnapshot(Envelope.of(MESSAGE), data);
     }
 
     private Encoding deliver(byte[] data) throws IOException {

@@ -3,17 +3,14 @@ package dev.rafthttp.network;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.internal.error.GracefulClose;
-import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
@@ -22,17 +19,15 @@ import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.FileSnapshotStore.Key;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.transport.JettyRaftTransport;
+import dev.rafthttp.transport.fixture.MessageLoad;
+import dev.rafthttp.transport.fixture.TestMember;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
@@ -65,25 +60,16 @@ final class Pair implements AutoCloseable {
         }
     }
 
-    final Flow heartbeats = new Flow();
-    final Flow responses = new Flow();
-    final Flow apps = new Flow();
+    final MessageLoad messages = new MessageLoad();
 
-    /** Event counts, summed over both members. Counting starts when the streams are attached. */
-    final AtomicInteger unreachable = new AtomicInteger();
-
+    /** The streams that both members have lost since they were attached. */
     final AtomicInteger cuts = new AtomicInteger();
+
     final AtomicInteger snapshotRetries = new AtomicInteger();
 
-    /** Completes with the time at which the follower is next reported unreachable. */
-    private volatile CompletableFuture<Long> reportNanos = new CompletableFuture<>();
-
-    private final MemberId leaderId = new MemberId(IDS.incrementAndGet());
-    private final MemberId followerId = new MemberId(IDS.incrementAndGet());
     private final FileSnapshotStore followerStore;
-    private final JettyRaftTransport leader;
-    private final JettyRaftTransport follower;
-    private final ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor();
+    private final TestMember leader = TestMember.unstarted(new MemberId(IDS.incrementAndGet()));
+    private final TestMember follower = TestMember.unstarted(new MemberId(IDS.incrementAndGet()));
 
     /** Starts both members. Call {@link #connect} to add them as peers. */
     Pair(Dialect dialect, URI leaderListenUrl, URI followerListenUrl, Path directory) {
@@ -95,83 +81,73 @@ final class Pair implements AutoCloseable {
             URI followerListenUrl,
             Path directory,
             UnaryOperator<JettyRaftTransport.Builder> options) {
-        followerStore = new FileSnapshotStore(directory.resolve(followerId.toString()));
-        leader = member(
-                leaderId, options, leaderListenUrl, new FileSnapshotStore(directory.resolve(leaderId.toString())));
-        follower = member(followerId, options, followerListenUrl, followerStore);
+        followerStore = new FileSnapshotStore(directory.resolve(follower.id().toString()));
+        start(
+                leader,
+                options,
+                leaderListenUrl,
+                new FileSnapshotStore(directory.resolve(leader.id().toString())));
+        start(follower, options, followerListenUrl, followerStore);
     }
 
-    private JettyRaftTransport member(
-            MemberId id, UnaryOperator<JettyRaftTransport.Builder> options, URI listenUrl, FileSnapshotStore store) {
-        JettyRaftTransport transport = options.apply(JettyRaftTransport.builder(id, new ClusterId(1)))
-                .listen(listenUrl.getHost(), listenUrl.getPort())
-                .snapshotReceiver(store)
-                .listener(peer -> event -> {
-                    if (event instanceof PeerEvent.StreamClosed stream) {
-                        if (stream.direction() == Direction.OUTBOUND && !(stream.cause() instanceof GracefulClose)) {
-                            cuts.incrementAndGet();
-                        }
-                    } else if (event instanceof PeerEvent.SnapshotRetried retry) {
-                        if (retry.direction() == Direction.OUTBOUND) {
-                            snapshotRetries.incrementAndGet();
-                        }
-                    }
-                })
-                .build(new Raft());
-        transport.start();
-        return transport;
+    private void start(
+            TestMember member, UnaryOperator<JettyRaftTransport.Builder> options, URI url, FileSnapshotStore store) {
+        member.onMessage(this::process)
+                .start(options.apply(TestMember.productionTimers(member.builder()))
+                        .listen(url.getHost(), url.getPort())
+                        .snapshotReceiver(store)
+                        .listener(peer -> this::count));
     }
 
-    private final class Raft implements RaftCallback {
-        @Override
-        public CompletionStage<Void> process(Envelope envelope) {
-            Message message = envelope.message();
-            switch (message.getType()) {
-                case MsgHeartbeat -> {
-                    heartbeats.onReceive(message);
-                    follower.send(responses
-                            .stamp(message(MessageType.MsgHeartbeatResp, followerId, leaderId))
-                            .build());
-                }
-                case MsgHeartbeatResp -> responses.onReceive(message);
-                case MsgApp -> apps.onReceive(message);
-                default -> {}
+    private void count(PeerEvent event) {
+        if (event instanceof PeerEvent.StreamClosed stream) {
+            if (stream.direction() == Direction.OUTBOUND && !(stream.cause() instanceof GracefulClose)) {
+                cuts.incrementAndGet();
             }
-            return ACCEPTED;
+        } else if (event instanceof PeerEvent.SnapshotRetried retry && retry.direction() == Direction.OUTBOUND) {
+            snapshotRetries.incrementAndGet();
         }
+    }
 
-        @Override
-        public void reportUnreachable(MemberId id) {
-            unreachable.incrementAndGet();
-            if (id.equals(followerId)) {
-                reportNanos.complete(System.nanoTime());
-            }
+    private CompletionStage<Void> process(Envelope envelope) {
+        MessageType type = envelope.message().getType();
+        if (type == MessageType.MsgHeartbeat) {
+            messages.send(follower, leader, MessageType.MsgHeartbeatResp, ByteString.EMPTY);
         }
+        return type == MessageType.MsgSnap ? RaftCallback.ACCEPTED : messages.process(envelope);
     }
 
     /** Adds each member as a peer of the other, at the given URLs. */
     void connect(URI leaderUrl, URI followerUrl) {
-        leader.addPeer(followerId, List.of(followerUrl));
-        follower.addPeer(leaderId, List.of(leaderUrl));
+        leader.addPeer(follower, followerUrl);
+        follower.addPeer(leader, leaderUrl);
     }
 
     /** Waits for all four streams, then resets the counters to exclude failed dials during setup. */
     void awaitAttached() {
-        await("streams to attach between " + this)
-                .atMost(Duration.ofMinutes(1))
-                .until(() -> streams().allMatch(LaneStatus::attached));
-        List.of(unreachable, cuts).forEach(count -> count.set(0));
+        leader.awaitStreamsTo(follower);
+        follower.awaitStreamsTo(leader);
+        leader.unreachableAtNanos.clear();
+        follower.unreachableAtNanos.clear();
+        cuts.set(0);
     }
 
-    private Stream<LaneStatus> streams() {
-        return Stream.of(leader, follower)
-                .map(member -> member.status().peers().get(0).lanes())
-                .flatMap(lanes -> Stream.of(lanes.get(Lane.MSGAPP), lanes.get(Lane.MESSAGE)));
+    /** Returns the number of unreachable reports to both members since the streams were attached. */
+    int unreachable() {
+        return leader.unreachableAtNanos.size() + follower.unreachableAtNanos.size();
+    }
+
+    /** Returns when the follower was first reported unreachable after {@code nanos}, a {@link System#nanoTime}. */
+    Optional<Long> reportAfter(long nanos) {
+        return leader.unreachableAtNanos.stream()
+                .filter(time -> time - nanos > 0)
+                .findFirst();
     }
 
     /** Returns the transfer mode of the four streams: {@code streams}, {@code batches} or {@code batches+streams}. */
     String mode() {
-        return streams()
+        return Stream.of(Lane.MSGAPP, Lane.MESSAGE)
+                .flatMap(lane -> Stream.of(leader.lane(follower, lane), follower.lane(leader, lane)))
                 .map(lane -> lane.batched() ? "batches" : "streams")
                 .distinct()
                 .sorted()
@@ -180,14 +156,13 @@ final class Pair implements AutoCloseable {
 
     /** Returns the median round-trip time that the leader measured on the message stream. */
     double roundTripMillis() {
-        return Objects.requireNonNull(leader.status().peers().get(0).lanes().get(Lane.MESSAGE))
-                        .roundTripP50Nanos()
-                / 1e6;
+        return leader.lane(follower, Lane.MESSAGE).roundTripP50Nanos() / 1e6;
     }
 
     /** Returns whether a log line mentions either member. */
     boolean isMentionedIn(String line) {
-        return line.contains(leaderId.toString()) || line.contains(followerId.toString());
+        return line.contains(leader.id().toString())
+                || line.contains(follower.id().toString());
     }
 
     /** Sends open-loop traffic at a fixed rate. The returned future completes after the last message is sent. */
@@ -195,54 +170,48 @@ final class Pair implements AutoCloseable {
         CompletableFuture<Void> sent = new CompletableFuture<>();
         AtomicLong ticks = new AtomicLong();
         // Offset the schedule so that different pairs do not send their large messages at the same time.
-        long phase = leaderId.value() * 37 % TICKS_PER_LARGE;
-        Future<?> ticking = clock.scheduleAtFixedRate(
-                () -> {
-                    long tick = ticks.getAndIncrement();
-                    if (tick < duration.toSeconds() * TICKS_PER_SECOND) {
-                        tick(load, tick, tick % TICKS_PER_LARGE == phase % (duration.toSeconds() * TICKS_PER_SECOND));
-                    } else {
-                        sent.complete(null);
-                    }
-                },
-                0,
-                1_000 / TICKS_PER_SECOND,
-                TimeUnit.MILLISECONDS);
+        long offset = leader.id().value() * 37 % TICKS_PER_LARGE;
+        Future<?> ticking = messages.every(Duration.ofMillis(1_000 / TICKS_PER_SECOND), () -> {
+            long tick = ticks.getAndIncrement();
+            if (tick < duration.toSeconds() * TICKS_PER_SECOND) {
+                tick(load, tick, tick % TICKS_PER_LARGE == offset % (duration.toSeconds() * TICKS_PER_SECOND));
+            } else {
+                sent.complete(null);
+            }
+        });
         return sent.thenRun(() -> ticking.cancel(false));
     }
 
     private void tick(Load load, long tick, boolean withLarge) {
         if (tick % TICKS_PER_HEARTBEAT == 0) {
-            leader.send(heartbeats
-                    .stamp(message(MessageType.MsgHeartbeat, leaderId, followerId))
-                    .build());
+            messages.send(leader, follower, MessageType.MsgHeartbeat, ByteString.EMPTY);
         }
         long due = (tick + 1) * load.appsPerSecond / TICKS_PER_SECOND - tick * load.appsPerSecond / TICKS_PER_SECOND;
         for (int i = 0; i < due; i++) {
-            leader.send(app(withLarge && i == 0 ? load.largeData : load.data));
+            messages.send(leader, follower, MessageType.MsgApp, withLarge && i == 0 ? load.largeData : load.data);
         }
     }
 
     /** Measures the peak throughput of 100-byte MsgApp messages, in messages per second. */
     long peakRate(Duration duration) {
-        long before = apps.received();
-        long lost = apps.missing();
-        Future<?> filling = clock.scheduleWithFixedDelay(
-                () -> leader.sendAll(Stream.generate(() -> app(SMALL))
-                        .limit(PEAK_WINDOW + lost - apps.missing())
-                        .map(Envelope::of)
-                        .toList()),
-                0,
-                1,
-                TimeUnit.MILLISECONDS);
+        long before = messages.received();
+        long lost = messages.missing();
+        Future<?> filling = messages.every(
+                Duration.ofMillis(1),
+                () -> leader.transport()
+                        .sendAll(Stream.generate(() -> messages.next(
+                                        leader.id(), follower.id(), Envelope.NO_GROUP, MessageType.MsgApp, SMALL))
+                                .limit(PEAK_WINDOW + lost - messages.missing())
+                                .toList()));
         long start = System.nanoTime();
         await().until(() -> System.nanoTime() - start > duration.toNanos());
         filling.cancel(false);
-        return (apps.received() - before) * 1_000_000_000 / (System.nanoTime() - start);
+        return (messages.received() - before) * 1_000_000_000 / (System.nanoTime() - start);
     }
 
     CompletionStage<Void> sendSnapshot(int bytes) {
-        return leader.sendSnapshot(Envelope.of(snapshot()), SnapshotSource.of(ByteString.copyFrom(new byte[bytes])));
+        return leader.transport()
+                .sendSnapshot(Envelope.of(snapshot()), SnapshotSource.of(ByteString.copyFrom(new byte[bytes])));
     }
 
     /**
@@ -251,8 +220,8 @@ final class Pair implements AutoCloseable {
      * @param bytesPerSecond the rate limit, or 0 for no limit
      */
     CompletionStage<Void> sendSnapshot(Path data, long bytesPerSecond) {
-        leader.setSnapshotRate(bytesPerSecond);
-        return leader.sendSnapshot(Envelope.of(snapshot()), SnapshotSource.of(data));
+        leader.transport().setSnapshotRate(bytesPerSecond);
+        return leader.transport().sendSnapshot(Envelope.of(snapshot()), SnapshotSource.of(data));
     }
 
     /** Returns the path of the snapshot data that the follower stored. */
@@ -261,54 +230,23 @@ final class Pair implements AutoCloseable {
     }
 
     private Message snapshot() {
-        return message(MessageType.MsgSnap, leaderId, followerId)
+        return TestMember.message(
+                        MessageType.MsgSnap, leader.id().value(), follower.id().value(), 0)
+                .toBuilder()
                 .setSnapshot(Snapshot.newBuilder()
                         .setMetadata(SnapshotMetadata.newBuilder().setTerm(1).setIndex(1)))
                 .build();
     }
 
-    /** Returns a future that completes with {@link System#nanoTime} when the follower is next reported unreachable. */
-    CompletableFuture<Long> nextReport() {
-        CompletableFuture<Long> next = new CompletableFuture<>();
-        reportNanos = next;
-        return next;
-    }
-
-    long missing() {
-        return heartbeats.missing() + responses.missing() + apps.missing();
-    }
-
-    long reordered() {
-        return heartbeats.reordered() + responses.reordered() + apps.reordered();
-    }
-
-    private Message app(ByteString data) {
-        Message.Builder app =
-                apps.stamp(message(MessageType.MsgApp, leaderId, followerId)).setLogTerm(1);
-        return app.addEntries(Entry.newBuilder()
-                        .setTerm(1)
-                        .setIndex(app.getIndex() + 1)
-                        .setData(data))
-                .build();
-    }
-
-    private static Message.Builder message(MessageType type, MemberId from, MemberId to) {
-        return Message.newBuilder()
-                .setType(type)
-                .setFrom(from.value())
-                .setTo(to.value())
-                .setTerm(1);
-    }
-
     @Override
     public void close() {
-        clock.shutdownNow();
+        messages.close();
         leader.close();
         follower.close();
     }
 
     @Override
     public String toString() {
-        return "members " + leaderId + " and " + followerId;
+        return "members " + leader.id() + " and " + follower.id();
     }
 }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.network.Pair.Load;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
@@ -119,7 +120,7 @@ class ProxiesIT {
 
         assertNothingLost();
         assertThat(cases).allSatisfy(each -> {
-            assertThat(each.pair.unreachable).as("unreachable reports").hasValue(0);
+            assertThat(each.pair.unreachable()).as("unreachable reports").isZero();
             assertThat(warnings(each)).hasSizeLessThanOrEqualTo(MAX_WARNINGS);
         });
         printPeakRates();
@@ -208,15 +209,13 @@ class ProxiesIT {
     private void assertNothingLost() {
         try {
             await().untilAsserted(() -> assertThat(cases)
-                    .allSatisfy(each ->
-                            assertThat(each.pair.missing()).as("lost messages").isZero()));
+                    .allSatisfy(each -> assertThat(each.pair.messages.missing())
+                            .as("lost messages")
+                            .isZero()));
         } finally {
             printResults();
         }
-        assertThat(cases)
-                .allSatisfy(each -> assertThat(each.pair.reordered())
-                        .as("reordered messages")
-                        .isZero());
+        assertThat(cases).allSatisfy(each -> each.pair.messages.assertIntactAndInOrder());
     }
 
     /** Returns the warnings that mention this case's members, plus the warnings that mention no member at all. */
@@ -238,14 +237,14 @@ class ProxiesIT {
                     "| %s | %s | %d | %d | %s | %d | %.1f, %.1f | %.1f, %.1f |",
                     each.name,
                     pair.mode(),
-                    pair.missing(),
-                    pair.reordered(),
-                    pair.unreachable,
+                    pair.messages.missing(),
+                    pair.messages.overtaken().size(),
+                    pair.unreachable(),
                     warnings(each).size(),
-                    pair.heartbeats.latencyMillis(0.5),
-                    pair.heartbeats.latencyMillis(0.99),
-                    pair.apps.latencyMillis(0.5),
-                    pair.apps.latencyMillis(0.99)));
+                    pair.messages.latencyMillis(MessageType.MsgHeartbeat, 0.5),
+                    pair.messages.latencyMillis(MessageType.MsgHeartbeat, 0.99),
+                    pair.messages.latencyMillis(MessageType.MsgApp, 0.5),
+                    pair.messages.latencyMillis(MessageType.MsgApp, 0.99)));
         }
     }
 

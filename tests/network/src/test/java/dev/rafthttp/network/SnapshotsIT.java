@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.network.Pair.Load;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.ReverseProxy;
 import dev.rafthttp.testkit.ReverseProxy.Configuration;
@@ -99,16 +100,16 @@ class SnapshotsIT {
         report("10 Mbit/s link, 1 MB/s", pair, data, send(pair, data, MB));
         heartbeats.join();
 
-        await().untilAsserted(
-                        () -> assertThat(pair.missing()).as("lost messages").isZero());
+        await().untilAsserted(() ->
+                assertThat(pair.messages.missing()).as("lost messages").isZero());
         System.out.println(String.format(
                 Locale.ROOT,
                 "%d heartbeats, p50 %.0f ms, p99 %.0f ms; %s stream failures, %s unreachable reports",
-                pair.heartbeats.received(),
-                pair.heartbeats.latencyMillis(0.5),
-                pair.heartbeats.latencyMillis(0.99),
+                pair.messages.received(MessageType.MsgHeartbeat),
+                pair.messages.latencyMillis(MessageType.MsgHeartbeat, 0.5),
+                pair.messages.latencyMillis(MessageType.MsgHeartbeat, 0.99),
                 pair.cuts,
-                pair.unreachable));
+                pair.unreachable()));
         assertThat(pair.cuts).hasValue(0);
     }
 

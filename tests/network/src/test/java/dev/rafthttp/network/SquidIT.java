@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.network.Pair.Load;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
@@ -118,8 +119,9 @@ class SquidIT {
 
             pair.send(new Load(300, 100, 1 << 20), Duration.ofSeconds(2)).join();
 
-            await().untilAsserted(() -> assertThat(pair.missing()).isZero());
-            assertThat(pair.apps.received()).isEqualTo(600);
+            await().untilAsserted(() -> assertThat(pair.messages.missing()).isZero());
+            assertThat(pair.messages.received(MessageType.MsgApp)).isEqualTo(600);
+            pair.messages.assertIntactAndInOrder();
             assertThat(pair.mode()).isEqualTo("streams");
             assertThat(pair.sendSnapshot(4 << 20)).succeedsWithin(Duration.ofMinutes(1));
         }

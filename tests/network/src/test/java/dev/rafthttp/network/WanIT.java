@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.network.Pair.Load;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.Soak;
 import dev.rafthttp.testkit.WanLink.Profile;
 import java.nio.file.Path;
@@ -14,7 +15,6 @@ import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -58,9 +58,9 @@ class WanIT {
         Counts(Pair pair) {
             this(
                     pair.cuts.get(),
-                    pair.unreachable.get(),
-                    pair.heartbeats.received(),
-                    Math.round(pair.heartbeats.latencyMillis(0.99)));
+                    pair.unreachable(),
+                    pair.messages.received(MessageType.MsgHeartbeat),
+                    Math.round(pair.messages.latencyMillis(MessageType.MsgHeartbeat, 0.99)));
         }
     }
 
@@ -124,21 +124,21 @@ class WanIT {
         Counts push = new Counts(wan.push);
         Counts etcd = new Counts(wan.etcd);
 
-        List<CompletableFuture<Long>> reports =
-                wan.pairs().stream().map(Pair::nextReport).toList();
         long stopped = System.nanoTime();
         wan.link.suspend();
         await("unreachable reports on " + wan)
                 .atMost(Duration.ofMinutes(1))
-                .until(() -> reports.stream().allMatch(Future::isDone));
+                .until(() -> wan.pairs().stream()
+                        .allMatch(pair -> pair.reportAfter(stopped).isPresent()));
         return new Result(
                 wan.profile,
                 idle,
                 loaded,
                 push,
                 etcd,
-                reports.stream()
-                        .map(report -> TimeUnit.NANOSECONDS.toMillis(report.join() - stopped))
+                wan.pairs().stream()
+                        .map(pair -> TimeUnit.NANOSECONDS.toMillis(
+                                pair.reportAfter(stopped).orElseThrow() - stopped))
                         .toList());
     }
 

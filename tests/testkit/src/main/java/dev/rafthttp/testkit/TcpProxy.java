@@ -1,31 +1,62 @@
 package dev.rafthttp.testkit;
 
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
 import java.net.Socket;
 import java.net.URI;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
 
-/** A loopback TCP proxy that can drop its connections, discard data, or stall without closing them. */
+/**
+ * A loopback proxy that counts bytes and injects network faults: it drops its connections, discards or damages data, or
+ * stalls without closing them. {@link HttpProxy} and {@link TunnelProxy} add their protocols to it. Thread-safe.
+ */
 public final class TcpProxy implements AutoCloseable {
+    /** Writes larger than this are assumed to contain entry data rather than only headers. */
+    private static final int MAX_HEADER_BYTES = 4 << 10;
+
     private final SocketServer server;
-    private final URI target;
+    private final AtomicLong bytes = new AtomicLong();
+    private final AtomicBoolean flipsBit = new AtomicBoolean();
     private boolean silent;
-    private volatile IntPredicate filter = bytes -> true;
+    private volatile IntPredicate filter = size -> true;
+    private volatile Runnable beforeResponse = () -> {};
     private volatile boolean resets;
+
+    /** Selects the server for a new connection. */
+    interface Router {
+        URI targetOf(Socket client) throws IOException;
+    }
+
+    /** Forwards what a client sends, or responds in the server's place. Responses are always forwarded unchanged. */
+    interface Requests {
+        void forward(InputStream fromClient, OutputStream toServer, OutputStream toClient) throws IOException;
+    }
 
     public TcpProxy(URI target) {
         this(0, target);
     }
 
     public TcpProxy(int port, URI target) {
-        server = SocketServer.bind(port);
-        this.target = target;
-        server.start(this::connect);
+        this(SocketServer.bind(port), client -> target, (in, toServer, toClient) -> copy(in, toServer));
+    }
+
+    TcpProxy(SocketServer server, Router router, Requests requests) {
+        this.server = server;
+        server.start(client -> connect(client, router.targetOf(client), requests));
     }
 
     public URI url() {
         return server.url();
+    }
+
+    /** Returns the number of bytes forwarded in both directions. */
+    public long bytes() {
+        return bytes.get();
     }
 
     /** Closes the current connections. New ones are still accepted. */
@@ -39,9 +70,19 @@ public final class TcpProxy implements AutoCloseable {
         notifyAll();
     }
 
-    /** Passes the size of each read from a client to the filter, and discards the data if it returns false. */
+    /** Passes the size of each write to the server to the filter, and discards the data if it returns false. */
     public void filter(IntPredicate filter) {
         this.filter = filter;
+    }
+
+    /** Sets whether to flip a bit in the next large write to the server. */
+    public void flipBit(boolean flips) {
+        flipsBit.set(flips);
+    }
+
+    /** Runs the task, which may block, before each piece of a response is forwarded. */
+    public void beforeResponse(Runnable task) {
+        beforeResponse = task;
     }
 
     /** Makes all later connections end with a TCP reset. */
@@ -49,35 +90,75 @@ public final class TcpProxy implements AutoCloseable {
         resets = true;
     }
 
-    private void connect(Socket client) throws IOException, InterruptedException {
+    private void connect(Socket client, URI target, Requests requests) throws IOException {
         client.setSoLinger(resets, 0);
         Socket upstream = new Socket(target.getHost(), target.getPort());
         upstream.setSoLinger(resets, 0);
-        server.fork(upstream, from -> forward(from, client, bytes -> true));
-        forward(client, upstream, bytes -> filter.test(bytes));
-    }
-
-    private void forward(Socket from, Socket to, IntPredicate passes) throws IOException, InterruptedException {
-        byte[] buffer = new byte[64 << 10];
+        server.fork(upstream, responses -> {
+            try {
+                copy(upstream.getInputStream(), toClient(client));
+            } finally {
+                disconnect(client, upstream);
+            }
+        });
         try {
-            InputStream in = from.getInputStream();
-            for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
-                awaitEndOfSilence();
-                if (passes.test(n)) {
-                    to.getOutputStream().write(buffer, 0, n);
-                }
-            }
+            requests.forward(client.getInputStream(), toServer(upstream), client.getOutputStream());
         } finally {
-            try (from;
-                    to) {
-                awaitEndOfSilence();
-            }
+            disconnect(client, upstream);
         }
     }
 
-    private synchronized void awaitEndOfSilence() throws InterruptedException {
-        while (silent) {
-            wait();
+    private void disconnect(Socket client, Socket upstream) throws IOException {
+        try (client;
+                upstream) {
+            awaitEndOfSilence();
+        }
+    }
+
+    private OutputStream toServer(Socket upstream) throws IOException {
+        return new FilterOutputStream(upstream.getOutputStream()) {
+            @Override
+            public void write(byte[] data, int offset, int length) throws IOException {
+                awaitEndOfSilence();
+                if (length > MAX_HEADER_BYTES && flipsBit.getAndSet(false)) {
+                    data[offset + length / 2] ^= 1;
+                }
+                if (filter.test(length)) {
+                    bytes.addAndGet(length);
+                    out.write(data, offset, length);
+                }
+            }
+        };
+    }
+
+    private OutputStream toClient(Socket client) throws IOException {
+        return new FilterOutputStream(client.getOutputStream()) {
+            @Override
+            public void write(byte[] data, int offset, int length) throws IOException {
+                awaitEndOfSilence();
+                beforeResponse.run();
+                bytes.addAndGet(length);
+                out.write(data, offset, length);
+            }
+        };
+    }
+
+    /** Copies in larger pieces than {@link InputStream#transferTo}, whose size depends on the JDK. */
+    static void copy(InputStream in, OutputStream out) throws IOException {
+        byte[] buffer = new byte[64 << 10];
+        for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
+            out.write(buffer, 0, length);
+        }
+    }
+
+    private synchronized void awaitEndOfSilence() throws InterruptedIOException {
+        try {
+            while (silent) {
+                wait();
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the proxy is closed");
         }
     }
 

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /**
  * One row of the test matrix, with one value per dimension. To add a dimension, add its enum to {@link #DIMENSIONS},
- * apply it in {@link Member}, and check its effect in {@link Scenario}.
+ * apply it in {@link Host}, and check its effect in {@link Scenario}.
  */
 record Combination(List<Enum<?>> values) {
     enum Tls {

@@ -16,27 +16,25 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.raftpb.Entry;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.system.matrix.Combination.Ends;
 import dev.rafthttp.system.matrix.Combination.Groups;
 import dev.rafthttp.system.matrix.Combination.Route;
+import dev.rafthttp.transport.fixture.MessageLoad;
+import dev.rafthttp.transport.fixture.TestMember;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 import java.util.function.ToLongFunction;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.core.ThrowingRunnable;
 
@@ -46,7 +44,7 @@ import org.awaitility.core.ThrowingRunnable;
  * message integrity and the message counters.
  *
  * <p>If both members support a feature, its effect must be visible on the wire. If the feature is off, the transport
- * status must report that. Each message carries a sequence number in its {@code commit} field.
+ * status must report that.
  */
 final class Scenario {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -54,36 +52,43 @@ final class Scenario {
     private static final int ENTRY_BYTES = 100_000;
 
     private final Combination row;
-    private final Member sender;
-    private final Member receiver;
+    private final Host sender;
+    private final Host receiver;
     private final boolean isPush;
     private final List<Long> groups;
-    private final List<Envelope> sent = new ArrayList<>();
+    private final MessageLoad load;
+    private final List<Envelope> snapshots = new ArrayList<>();
     private final Random random = new Random(1);
+
+    /** The stage that the receiver's node returns for a MsgApp. */
+    private volatile CompletionStage<Void> appendResult = RaftCallback.ACCEPTED;
 
     private interface Fault {
         void inject() throws Exception;
     }
 
-    private Scenario(Combination row, Member sender, Member receiver) {
+    private Scenario(Combination row, Host sender, Host receiver, MessageLoad load) {
         this.row = row;
         this.sender = sender;
         this.receiver = receiver;
+        this.load = load;
         isPush = row.has(Dialect.PUSH);
         groups = isPush && row.has(Groups.MANY_GROUPS) ? List.of(1L, 7L, -1L) : List.of(0L);
     }
 
     static void run(Combination row, Path directory) throws Exception {
         TestCa ca = new TestCa("matrix");
-        try (Member receiver = new Member(2, row, row.has(Ends.UNEQUAL), ca, directory);
-                Member sender = new Member(1, row, false, ca, directory)) {
-            receiver.start(sender);
-            sender.start(receiver);
-            new Scenario(row, sender, receiver).run();
+        try (MessageLoad load = new MessageLoad();
+                Host receiver = new Host(2, row, row.has(Ends.UNEQUAL), ca, directory);
+                Host sender = new Host(1, row, false, ca, directory)) {
+            new Scenario(row, sender, receiver, load).run();
         }
     }
 
     private void run() throws Exception {
+        receiver.member.onMessage(this::process);
+        receiver.start(sender);
+        sender.start(receiver);
         awaitStreams();
         checkCompression();
         checkStatus();
@@ -91,8 +96,8 @@ final class Scenario {
         sendInOrder();
         slowRaft();
         snapshotAcross(() -> {
-            sender.front.reset();
-            receiver.front.reset();
+            sender.front.cut();
+            receiver.front.cut();
         });
         sendInOrder();
         snapshotAcross(() -> {
@@ -102,33 +107,28 @@ final class Scenario {
         sendInOrder();
         flipBit();
         exceedLimit();
-        checkIntegrity();
+        load.assertIntact();
         checkAccounting();
     }
 
+    private CompletionStage<Void> process(Envelope envelope) {
+        CompletionStage<Void> result = envelope.message().getType() == MsgApp ? appendResult : RaftCallback.ACCEPTED;
+        load.process(envelope);
+        return result;
+    }
+
     private Envelope next(long group, MessageType type, byte[] data) {
-        long number = sent.size() + 1L;
-        Message.Builder message = Message.newBuilder()
-                .setType(type)
-                .setFrom(sender.id.value())
-                .setTo(receiver.id.value())
-                .setTerm(1)
-                .setCommit(number);
-        if (type == MsgApp || type == MsgProp) {
-            message.setLogTerm(1)
-                    .setIndex(number)
-                    .addEntries(
-                            Entry.newBuilder().setTerm(1).setIndex(number + 1).setData(ByteString.copyFrom(data)));
-        } else if (type == MsgSnap) {
-            message.getSnapshotBuilder().getMetadataBuilder().setTerm(1).setIndex(number);
+        ByteString entry = type == MsgApp || type == MsgProp ? ByteString.copyFrom(data) : ByteString.EMPTY;
+        Envelope envelope = load.next(sender.member.id(), receiver.member.id(), group, type, entry);
+        if (type == MsgSnap) {
+            snapshots.add(envelope);
         }
-        sent.add(new Envelope(receiver.id, group, message.build()));
-        return sent.get(sent.size() - 1);
+        return envelope;
     }
 
     private Envelope send(long group, MessageType type, byte[] data) {
         Envelope envelope = next(group, type, data);
-        sender.transport().send(envelope);
+        sender.member.transport().send(envelope);
         return envelope;
     }
 
@@ -157,13 +157,13 @@ final class Scenario {
     }
 
     private boolean haveArrived(List<Envelope> envelopes) {
-        return numbers(receiver.processed.stream()).containsAll(numbers(envelopes.stream()));
+        return envelopes.stream().allMatch(load::hasArrived);
     }
 
     private void awaitArrival(List<Envelope> envelopes) {
-        eventually(() -> assertThat(numbers(receiver.processed.stream()))
-                .as("%s", sender.status())
-                .containsAll(numbers(envelopes.stream())));
+        eventually(() -> assertThat(numbers(envelopes.stream().filter(each -> !load.hasArrived(each))))
+                .as("missing messages: %s", sender.status())
+                .isEmpty());
     }
 
     private static void eventually(ThrowingRunnable assertion) {
@@ -176,15 +176,7 @@ final class Scenario {
 
     private void awaitInOrder(List<Envelope> round) {
         awaitArrival(round);
-        List<Long> arrived = numbers(receiver.processed.stream());
-        Function<Envelope, Object> sequence = each -> {
-            MessageType type = each.message().getType();
-            return List.of(each.group(), type == MsgVote ? MsgHeartbeat : type);
-        };
-        round.stream()
-                .collect(Collectors.groupingBy(sequence))
-                .forEach((name, envelopes) ->
-                        assertThat(arrived).as("order of %s", name).containsSubsequence(numbers(envelopes.stream())));
+        assertThat(load.overtaken()).as("overtaken messages").doesNotContainAnyElementsOf(numbers(round.stream()));
     }
 
     /** Waits until probe messages arrive on both streams, because a dead stream can still appear attached. */
@@ -203,7 +195,7 @@ final class Scenario {
     }
 
     private LaneStatus lane(Lane lane) {
-        return Objects.requireNonNull(sender.status().lanes().get(lane));
+        return sender.member.lane(receiver.member, lane);
     }
 
     private boolean expectsCompression() {
@@ -216,8 +208,8 @@ final class Scenario {
                         || requestsChecksums(receiver, receiver.listensWithTls()));
     }
 
-    private static boolean requestsChecksums(Member member, boolean hasTls) {
-        return member.checksums() == Checksums.ON || (member.checksums() == Checksums.AUTO && !hasTls);
+    private static boolean requestsChecksums(Host host, boolean hasTls) {
+        return host.checksums() == Checksums.ON || (host.checksums() == Checksums.AUTO && !hasTls);
     }
 
     private void checkCompression() {
@@ -242,7 +234,8 @@ final class Scenario {
     private void checkGroupsInEtcdDialect() {
         if (!isPush && row.has(Groups.MANY_GROUPS)) {
             send(7, MsgApp, randomBytes(1));
-            eventually(() -> assertThat(sender.drops).contains(new Member.Drop(7, DropReason.GROUPS_UNSUPPORTED)));
+            eventually(() ->
+                    assertThat(sender.member.drops).contains(new TestMember.Drop(7, DropReason.GROUPS_UNSUPPORTED)));
             assertThat(sendSnapshot(next(7, MsgSnap, randomBytes(0)), new GatedSource(randomBytes(2))))
                     .failsWithin(TIMEOUT)
                     .withThrowableThat()
@@ -256,13 +249,11 @@ final class Scenario {
      */
     private void slowRaft() {
         CompletableFuture<Void> accepted = new CompletableFuture<>();
-        receiver.appendResult = accepted;
+        appendResult = accepted;
         List<Envelope> round = sendRound();
         awaitArrival(ofType(round.stream(), MsgHeartbeat));
         awaitArrival(ofType(round.stream(), MsgApp).subList(0, groups.size()));
-        assertThat(ofType(round.stream(), MsgApp))
-                .filteredOn(each -> haveArrived(List.of(each)))
-                .hasSameSizeAs(groups);
+        assertThat(ofType(round.stream(), MsgApp)).filteredOn(load::hasArrived).hasSameSizeAs(groups);
         accepted.complete(null);
         awaitInOrder(round);
     }
@@ -272,7 +263,7 @@ final class Scenario {
     }
 
     private CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {
-        return sender.transport().sendSnapshot(snapshot, data);
+        return sender.member.transport().sendSnapshot(snapshot, data);
     }
 
     /**
@@ -296,12 +287,12 @@ final class Scenario {
 
         if (!isPush) {
             assertThat(outcome).failsWithin(TIMEOUT);
-            assertThat(haveArrived(List.of(snapshot))).isFalse();
+            assertThat(load.hasArrived(snapshot)).isFalse();
             snapshot = next(group, MsgSnap, randomBytes(0));
             outcome = sendSnapshot(snapshot, SnapshotSource.of(ByteString.copyFrom(data)));
         }
         assertThat(outcome).succeedsWithin(TIMEOUT);
-        assertThat(haveArrived(List.of(snapshot))).isTrue();
+        assertThat(load.hasArrived(snapshot)).isTrue();
         assertThat(receiver.dataOf(snapshot)).hasBinaryContent(data);
         PeerStatus.Encoding encoding = lane(Lane.PIPELINE).encoding();
         assertThat(encoding.checksums()).isEqualTo(isPush);
@@ -328,44 +319,29 @@ final class Scenario {
     /** Verifies that a message above the receiver's limit is dropped without affecting other messages. */
     private void exceedLimit() {
         if (isPush && row.has(Ends.UNEQUAL)) {
-            send(groups.get(0), MsgApp, randomBytes(2 * Member.LOW_LIMIT));
+            send(groups.get(0), MsgApp, randomBytes(2 * Host.LOW_LIMIT));
             sendInOrder();
             eventually(() -> assertThat(lane(Lane.MSGAPP).dropped()).containsEntry(DropReason.TOO_LARGE, 1L));
         }
     }
 
-    private void checkIntegrity() {
-        assertThat(numbers(receiver.processed.stream())).doesNotHaveDuplicates();
-        for (Envelope arrived : receiver.processed) {
-            Envelope original = sent.get((int) arrived.message().getCommit() - 1);
-            assertThat(arrived.equals(new Envelope(sender.id, original.group(), original.message())))
-                    .as("message %d is unchanged", arrived.message().getCommit())
-                    .isTrue();
-        }
-    }
-
     private void checkAccounting() {
         eventually(() -> {
-            assertThat(sender.reports.stream()
-                            .map(report -> report.snapshot()
-                                    .message()
-                                    .getSnapshot()
-                                    .getMetadata()
-                                    .getIndex()))
+            assertThat(sender.member.snapshotReports.stream().map(TestMember.SnapshotReport::index))
                     .as("one report for each snapshot in %s: %s", row, sender.status())
-                    .containsExactlyInAnyOrderElementsOf(numbers(ofType(sent.stream(), MsgSnap).stream()));
+                    .containsExactlyInAnyOrderElementsOf(numbers(snapshots.stream()));
             PeerStatus status = sender.status();
             long written = sum(status, LaneStatus::sent);
             long inDoubt = sum(status, LaneStatus::inDoubt);
             long rejected = sum(status, lane -> lane.dropped().getOrDefault(DropReason.REJECTED, 0L));
             long dropped = sum(status, lane -> lane.dropped().values().stream().reduce(0L, Long::sum));
-            assertThat(written + dropped - rejected).as("%s", status).isEqualTo(sent.size());
+            assertThat(written + dropped - rejected).as("%s", status).isEqualTo(load.sent());
             // Check delivery counts only in the push dialect, because the etcd dialect has no acknowledgments.
             if (isPush) {
                 assertThat(sum(status, LaneStatus::delivered) + inDoubt + rejected)
                         .as("%s", status)
                         .isEqualTo(written);
-                assertThat((long) sent.size() - receiver.processed.size())
+                assertThat(load.missing())
                         .as("lost messages: %s", status)
                         .isLessThanOrEqualTo(dropped + inDoubt + receiver.droppedByClose.get());
             }

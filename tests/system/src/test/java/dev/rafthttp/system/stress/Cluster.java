@@ -19,6 +19,7 @@ import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.SidecarLauncher;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.transport.JettyRaftTransport;
+import dev.rafthttp.transport.fixture.MessageLoad;
 import dev.rafthttp.zstd.ZstdCompression;
 import java.io.IOException;
 import java.net.URI;
@@ -51,6 +52,9 @@ final class Cluster implements AutoCloseable {
     private record Address(MemberId id, URI own, URI frontend) {}
 
     final Subject subject;
+
+    /** Checks the heartbeats and votes of all members. */
+    final MessageLoad heartbeats = new MessageLoad();
 
     private final Scenario scenario;
     private final Path directory;
@@ -145,12 +149,12 @@ final class Cluster implements AutoCloseable {
      */
     void startMembers(int limit) throws IOException {
         if (scenario.topology() == Topology.SIDECAR) {
-            members.add(new SidecarNode(hubAddress.id(), ID, scenario, subject.api));
+            members.add(new SidecarNode(hubAddress.id(), ID, scenario, subject.api, heartbeats));
         } else {
             JettyRaftTransport.Builder hub = builder(hubAddress, Dialect.ETCD, limit);
             peerAddresses.forEach(peer -> hub.peer(peer.id(), peer.frontend().toString()));
-            members.add(
-                    new LibraryMember(hubAddress.id(), scenario.hubStalls() ? Stall.BACKPRESSURE : Stall.NONE, hub));
+            members.add(new LibraryMember(
+                    hubAddress.id(), scenario.hubStalls() ? Stall.BACKPRESSURE : Stall.NONE, hub, heartbeats));
         }
         for (int i = 0; i < peerAddresses.size(); i++) {
             Address address = peerAddresses.get(i);
@@ -161,7 +165,7 @@ final class Cluster implements AutoCloseable {
             if (scenario.peers().get(i) == Stall.NONE && i % 2 == 0) {
                 peer.callbackExecutor(raftThread);
             }
-            members.add(new LibraryMember(address.id(), scenario.peers().get(i), peer));
+            members.add(new LibraryMember(address.id(), scenario.peers().get(i), peer, heartbeats));
         }
     }
 
@@ -255,6 +259,7 @@ final class Cluster implements AutoCloseable {
 
     @Override
     public void close() {
+        heartbeats.close();
         subject.close();
         members.parallelStream().forEach(Member::close);
         raftThread.shutdown();

@@ -4,17 +4,16 @@ import com.google.protobuf.ByteString;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerStatus;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
-import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.system.stress.Scenario.Stall;
 import dev.rafthttp.transport.JettyRaftTransport;
+import dev.rafthttp.transport.fixture.MessageLoad;
+import dev.rafthttp.transport.fixture.TestMember;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.Supplier;
 
 /** A member that embeds the library. */
 final class LibraryMember extends Member {
@@ -35,38 +33,33 @@ final class LibraryMember extends Member {
 
     private record Slot(StreamType type, Direction direction) {}
 
-    private final JettyRaftTransport transport;
+    private final TestMember member;
     private final Map<MemberId, Streams> peers = new ConcurrentHashMap<>();
     private volatile CompletableFuture<Void> stallEnd = CompletableFuture.completedFuture(null);
 
-    LibraryMember(MemberId id, Stall stall, JettyRaftTransport.Builder builder) {
-        super(id, stall);
-        transport = builder.listener(new TransportListener() {
-                    @Override
-                    public PeerListener forPeer(MemberId peer) {
-                        return peers.computeIfAbsent(peer, any -> new Streams());
-                    }
-                })
-                .build(this::process);
-        transport.start();
+    LibraryMember(MemberId id, Stall stall, JettyRaftTransport.Builder builder, MessageLoad heartbeats) {
+        super(id, stall, heartbeats);
+        member = TestMember.unstarted(id)
+                .onMessage(this::process)
+                .start(builder.listener(peer -> peers.computeIfAbsent(peer, any -> new Streams())));
     }
 
     private CompletionStage<Void> process(Envelope envelope) {
-        Message message = envelope.message();
-        onArrival(envelope.peer(), message.getType(), message.getIndex());
+        onArrival(envelope);
         // Backpressure on group 0 stops the whole stream, so messages accumulate in the process under test.
-        boolean waits = envelope.group() == Envelope.NO_GROUP && message.getType() == MessageType.MsgApp;
+        boolean waits =
+                envelope.group() == Envelope.NO_GROUP && envelope.message().getType() == MessageType.MsgApp;
         return waits ? stallEnd : RaftCallback.ACCEPTED;
     }
 
     @Override
     void send(List<Envelope> envelopes) {
-        transport.sendAll(envelopes);
+        member.transport().sendAll(envelopes);
     }
 
     @Override
     void sendSnapshot(Envelope snapshot, ByteString data) {
-        transport
+        member.transport()
                 .sendSnapshot(snapshot, SnapshotSource.of(data))
                 .exceptionally(failure -> null)
                 .toCompletableFuture()
@@ -75,7 +68,7 @@ final class LibraryMember extends Member {
 
     @Override
     boolean hasBacklog(MemberId peer) {
-        return streams(peer).status.get().lanes().values().stream().anyMatch(lane -> lane.queuedMessages() > 0);
+        return member.statusOf(peer).lanes().values().stream().anyMatch(lane -> lane.queuedMessages() > 0);
     }
 
     @Override
@@ -84,7 +77,7 @@ final class LibraryMember extends Member {
             stallEnd = new CompletableFuture<>();
         }
         if (stall == Stall.FREEZE) {
-            transport.threads().values().forEach(thread -> thread.execute(stallEnd::join));
+            member.transport().threads().values().forEach(thread -> thread.execute(stallEnd::join));
         }
     }
 
@@ -117,7 +110,7 @@ final class LibraryMember extends Member {
     @Override
     public void close() {
         endStall();
-        transport.close();
+        member.close();
     }
 
     private final class Streams implements PeerListener {
@@ -128,15 +121,10 @@ final class LibraryMember extends Member {
         private final Set<Slot> open = ConcurrentHashMap.newKeySet();
 
         private final Queue<ClosedStream> closed = new ConcurrentLinkedQueue<>();
-        private volatile Supplier<PeerStatus> status = () -> {
-            throw new IllegalStateException("peer not started");
-        };
 
         @Override
         public void onEvent(PeerEvent event) {
-            if (event instanceof PeerEvent.Started started) {
-                this.status = started.status();
-            } else if (event instanceof PeerEvent.StreamOpened stream) {
+            if (event instanceof PeerEvent.StreamOpened stream) {
                 open.add(new Slot(stream.type(), stream.direction()));
             } else if (event instanceof PeerEvent.StreamClosed stream) {
                 open.remove(new Slot(stream.type(), stream.direction()));

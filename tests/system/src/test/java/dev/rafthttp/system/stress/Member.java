@@ -3,10 +3,11 @@ package dev.rafthttp.system.stress;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.system.stress.Scenario.Stall;
+import dev.rafthttp.transport.fixture.MessageLoad;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -23,12 +24,13 @@ abstract class Member implements AutoCloseable {
     /** The drop reason labels reported for messages that this member sent. */
     final Set<String> dropReasons = ConcurrentHashMap.newKeySet();
 
-    private final Map<MemberId, Long> heartbeats = new ConcurrentHashMap<>();
+    private final MessageLoad heartbeats;
     private final Set<Long> probes = ConcurrentHashMap.newKeySet();
 
-    Member(MemberId id, Stall stall) {
+    Member(MemberId id, Stall stall, MessageLoad heartbeats) {
         this.id = id;
         this.stall = stall;
+        this.heartbeats = heartbeats;
     }
 
     abstract void send(List<Envelope> envelopes);
@@ -46,17 +48,13 @@ abstract class Member implements AutoCloseable {
     @Override
     public abstract void close();
 
-    final void onArrival(MemberId sender, MessageType type, long index) {
-        if (type == MessageType.MsgHeartbeat || type == MessageType.MsgVote) {
-            heartbeats.merge(sender, 1L, Long::sum);
-        } else if (type == MessageType.MsgApp && index >= FIRST_PROBE_INDEX) {
-            probes.add(index);
+    final void onArrival(Envelope envelope) {
+        Message message = envelope.message();
+        if (message.getType() == MessageType.MsgHeartbeat || message.getType() == MessageType.MsgVote) {
+            heartbeats.process(envelope);
+        } else if (message.getType() == MessageType.MsgApp && message.getIndex() >= FIRST_PROBE_INDEX) {
+            probes.add(message.getIndex());
         }
-    }
-
-    /** Returns the number of heartbeats and votes received from the sender. */
-    final long heartbeatsFrom(MemberId sender) {
-        return heartbeats.getOrDefault(sender, 0L);
     }
 
     final boolean hasProbe(long index) {

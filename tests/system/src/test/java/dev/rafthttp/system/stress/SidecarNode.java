@@ -14,6 +14,7 @@ import dev.rafthttp.session.SnapshotOffer;
 import dev.rafthttp.session.ToNode;
 import dev.rafthttp.sidecar.fixture.TestNode;
 import dev.rafthttp.system.stress.Scenario.Stall;
+import dev.rafthttp.transport.fixture.MessageLoad;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -36,8 +37,8 @@ final class SidecarNode extends Member {
 
     private volatile CompletableFuture<Void> stallEnd = CompletableFuture.completedFuture(null);
 
-    SidecarNode(MemberId id, ClusterId cluster, Scenario scenario, URI api) throws IOException {
-        super(id, scenario.hubStalls() ? Stall.FREEZE : Stall.NONE);
+    SidecarNode(MemberId id, ClusterId cluster, Scenario scenario, URI api, MessageLoad heartbeats) throws IOException {
+        super(id, scenario.hubStalls() ? Stall.FREEZE : Stall.NONE, heartbeats);
         node = TestNode.attach(api, id, cluster);
         new Thread(this::receive, "node-reader").start();
     }
@@ -70,7 +71,7 @@ final class SidecarNode extends Member {
             scalarBytes = fields.getTotalBytesRead();
         }
         Message outline = Message.parseFrom(frame.getRaftpb().substring(0, scalarBytes));
-        onArrival(new MemberId(frame.getMember()), outline.getType(), outline.getIndex());
+        onArrival(new Envelope(new MemberId(frame.getMember()), frame.getGroup(), outline));
     }
 
     private void accept(SnapshotOffer offer) {

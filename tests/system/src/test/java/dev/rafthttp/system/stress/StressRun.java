@@ -2,17 +2,22 @@ package dev.rafthttp.system.stress;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.system.stress.Subject.LiveHeap;
 import dev.rafthttp.system.stress.Workload.Shape;
 import dev.rafthttp.testkit.Seed;
+import dev.rafthttp.transport.fixture.MessageLoad;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
@@ -86,10 +91,9 @@ final class StressRun {
         cluster.clearClosedStreams();
         step("connected with " + baseline.bytes() / MIB + " MiB of live heap");
 
-        List<Link> links =
-                cluster.links().stream().filter(Link::carriesHeartbeats).toList();
-        try (Heartbeats heartbeats = new Heartbeats(links, scenario.groups());
-                Flood flood = new Flood(scenario, workload, cluster)) {
+        MessageLoad heartbeats = cluster.heartbeats;
+        startHeartbeats();
+        try (Flood flood = new Flood(scenario, workload, cluster)) {
             Closeable tap = subject.tap(scenario.tap());
             try (tap) {
                 checkSizeLimit(cluster.outbound().get(0), workload);
@@ -101,7 +105,10 @@ final class StressRun {
                 checkProgress(cluster.links().stream().filter(Link::isHealthy).toList(), workload);
                 heartbeats.stop();
                 await("heartbeats")
-                        .untilAsserted(() -> assertThat(heartbeats.missing()).isEmpty());
+                        .untilAsserted(() -> assertThat(heartbeats.missing())
+                                .as("%s", heartbeats)
+                                .isZero());
+                heartbeats.assertIntactAndInOrder();
             }
             step("ending the stalls");
             flood.stop();
@@ -111,6 +118,21 @@ final class StressRun {
         checkProgress(cluster.links(), workload);
         checkMemory(baseline);
         checkInvariants();
+    }
+
+    /** Sends a heartbeat or a vote every 100 ms on each link that can carry them, in each group in turn. */
+    private void startHeartbeats() {
+        Map<Member, List<Link>> senders =
+                cluster.links().stream().filter(Link::carriesHeartbeats).collect(Collectors.groupingBy(Link::from));
+        AtomicLong rounds = new AtomicLong();
+        cluster.heartbeats.every(Duration.ofMillis(100), () -> {
+            long round = rounds.incrementAndGet();
+            MessageType type = round % 5 == 0 ? MessageType.MsgVote : MessageType.MsgHeartbeat;
+            long group = round % (scenario.groups() + 1);
+            senders.forEach((from, links) -> from.send(links.stream()
+                    .map(link -> cluster.heartbeats.next(from.id, link.to().id, group, type, ByteString.EMPTY))
+                    .toList()));
+        });
     }
 
     private void checkSizeLimit(Link link, Workload workload) {

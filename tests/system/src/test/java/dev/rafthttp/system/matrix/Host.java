@@ -4,17 +4,13 @@ import static dev.rafthttp.fixture.TestCa.certFile;
 import static dev.rafthttp.fixture.TestCa.keyFile;
 
 import dev.rafthttp.Checksums;
-import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -28,10 +24,14 @@ import dev.rafthttp.system.matrix.Combination.Store;
 import dev.rafthttp.system.matrix.Combination.Tls;
 import dev.rafthttp.system.matrix.Combination.Tuning;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.HttpProxy;
+import dev.rafthttp.testkit.SocketServer;
+import dev.rafthttp.testkit.TcpProxy;
 import dev.rafthttp.testkit.Timeouts;
 import dev.rafthttp.testkit.TunnelProxy;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.transport.JettyRaftTransport;
+import dev.rafthttp.transport.fixture.TestMember;
 import dev.rafthttp.zstd.ZstdCompression;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -42,10 +42,7 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.time.Duration;
-import java.util.Objects;
-import java.util.Queue;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -62,28 +59,20 @@ import org.eclipse.jetty.util.component.LifeCycle;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.jspecify.annotations.Nullable;
 
-/** A member configured for a {@link Combination} through the public API. Records all callbacks. */
-final class Member implements RaftCallback, AutoCloseable {
+/** Sets up a member for a {@link Combination} through the public API, with its files, server and proxies. */
+final class Host implements AutoCloseable {
     /** The receiver's message size limit with {@link Ends#UNEQUAL}. */
     static final int LOW_LIMIT = 512 << 10;
 
     private static final String HOST = "127.0.0.1";
 
-    record Drop(long group, DropReason reason) {}
+    final TestMember member;
 
-    record Report(Envelope snapshot, SnapshotStatus status) {}
-
-    final MemberId id;
-    final Queue<Envelope> processed = new ConcurrentLinkedQueue<>();
-    final Queue<Drop> drops = new ConcurrentLinkedQueue<>();
-    final Queue<Report> reports = new ConcurrentLinkedQueue<>();
-    final Middlebox front;
+    /** The proxy that the other member dials. */
+    final TcpProxy front;
 
     /** The received messages that a close has dropped from the executor's queues. They count as delivered. */
     final AtomicLong droppedByClose = new AtomicLong();
-
-    /** The stage that {@link #process} returns for a MsgApp. */
-    volatile CompletionStage<Void> appendResult = ACCEPTED;
 
     private final Combination row;
     private final boolean isUnequal;
@@ -96,25 +85,31 @@ final class Member implements RaftCallback, AutoCloseable {
     private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
     private final FileSnapshotStore store;
 
-    private @Nullable JettyRaftTransport transport;
     private @Nullable Server server;
 
-    /** Creates a member. If {@code isUnequal} is true, it uses the receiver settings of {@link Ends#UNEQUAL}. */
-    Member(long id, Combination row, boolean isUnequal, TestCa ca, Path parent)
+    /** Creates a host. If {@code isUnequal} is true, it uses the receiver settings of {@link Ends#UNEQUAL}. */
+    Host(long id, Combination row, boolean isUnequal, TestCa ca, Path parent)
             throws IOException, GeneralSecurityException {
-        this.id = new MemberId(id);
+        member = TestMember.unstarted(new MemberId(id));
         this.row = row;
         this.isUnequal = isUnequal;
-        directory = Files.createDirectory(parent.resolve(this.id.toString()));
+        directory = Files.createDirectory(parent.resolve(member.id().toString()));
         store = new FileSnapshotStore(directory.resolve("snapshots"));
         files = row.has(Keys.SEPARATE_CLIENT_CERTIFICATE)
                 ? ca.mutualWithClientCertificate(directory, "member", HOST)
                 : ca.mutual(directory, "member", HOST);
         context = contextOf(ca);
-        ServerSocketFactory sockets =
-                dialsTls() && !listensWithTls() ? context.getServerSocketFactory() : ServerSocketFactory.getDefault();
-        front = new Middlebox(
-                row.get(Route.class), sockets.createServerSocket(0, 64, InetAddress.getLoopbackAddress()), address);
+        front = row.get(Route.class).isReverseProxy() ? reverseProxy() : new TcpProxy(address);
+    }
+
+    private TcpProxy reverseProxy() throws IOException {
+        ServerSocketFactory sockets = dialsTls() ? context.getServerSocketFactory() : ServerSocketFactory.getDefault();
+        HttpProxy proxy = new HttpProxy(
+                new SocketServer(sockets.createServerSocket(0, 64, InetAddress.getLoopbackAddress())),
+                address,
+                row.has(Route.BUFFERING_PROXY) ? HttpProxy.Chunked.BUFFERED : HttpProxy.Chunked.PASSED);
+        proxy.maxBodyBytes = Integer.MAX_VALUE;
+        return proxy.tcp();
     }
 
     private static SSLContext contextOf(TestCa ca) throws IOException, GeneralSecurityException {
@@ -154,7 +149,8 @@ final class Member implements RaftCallback, AutoCloseable {
 
     /** Returns the URL that the other member dials. */
     URI url() {
-        return URI.create((dialsTls() ? "https://" : "http://") + HOST + ":" + front.port());
+        return URI.create(
+                (dialsTls() ? "https://" : "http://") + HOST + ":" + front.url().getPort());
     }
 
     /** Returns whether any traffic has passed through this member's forward proxy. */
@@ -162,12 +158,8 @@ final class Member implements RaftCallback, AutoCloseable {
         return tunnel.bytes() > 0;
     }
 
-    JettyRaftTransport transport() {
-        return Objects.requireNonNull(transport);
-    }
-
     PeerStatus status() {
-        return transport().status().peers().get(0);
+        return member.transport().status().peers().get(0);
     }
 
     /** Returns the file that contains the data of a delivered snapshot. */
@@ -177,18 +169,18 @@ final class Member implements RaftCallback, AutoCloseable {
                 : directory.resolve("own-" + snapshot.message().getCommit());
     }
 
-    void start(Member peer) throws Exception {
-        transport = builder().peer(peer.id, peer.url().toString()).build(this);
-        if (row.has(Hosting.MOUNTED)) {
-            server = mount(transport);
-        }
-        transport.start();
+    void start(Host peer) {
+        member.start(builder().peer(peer.member.id(), peer.url().toString()), transport -> {
+            if (row.has(Hosting.MOUNTED)) {
+                server = mount(transport);
+            }
+        });
     }
 
     private JettyRaftTransport.Builder builder() {
         // A buffering proxy is detected only when a dial times out.
         Duration unreachable = row.has(Route.BUFFERING_PROXY) ? Duration.ofSeconds(4) : Timeouts.LONG;
-        JettyRaftTransport.Builder builder = JettyRaftTransport.builder(id, new ClusterId(0xcafe))
+        JettyRaftTransport.Builder builder = member.builder()
                 .peerDialect(row.get(Dialect.class))
                 .groups(row.has(Groups.MANY_GROUPS))
                 .checksums(checksums())
@@ -248,7 +240,7 @@ final class Member implements RaftCallback, AutoCloseable {
         return listensWithTls() ? builder.tls(chosen) : builder.dialTls(chosen);
     }
 
-    private Server mount(JettyRaftTransport mounted) throws Exception {
+    private Server mount(JettyRaftTransport mounted) {
         Server jetty = new Server();
         SslContextFactory.Server tls = new SslContextFactory.Server();
         tls.setSslContext(context);
@@ -261,7 +253,7 @@ final class Member implements RaftCallback, AutoCloseable {
         ServletContextHandler root = new ServletContextHandler("/");
         mounted.mountOn(root);
         jetty.setHandler(root);
-        jetty.start();
+        LifeCycle.start(jetty);
         return jetty;
     }
 
@@ -280,33 +272,14 @@ final class Member implements RaftCallback, AutoCloseable {
         }
     }
 
-    @Override
-    public CompletionStage<Void> process(Envelope envelope) {
-        CompletionStage<Void> result = envelope.message().getType() == MessageType.MsgApp ? appendResult : ACCEPTED;
-        processed.add(envelope);
-        return result;
-    }
-
-    @Override
-    public void reportDropped(MemberId peer, long group, DropReason reason) {
-        drops.add(new Drop(group, reason));
-    }
-
-    @Override
-    public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
-        reports.add(new Report(snapshot, status));
-    }
-
     /** Stops the transport. {@link #start} restarts it with the same address and directory. */
     void stop() {
-        if (transport != null) {
-            transport.close();
-        }
+        member.close();
         LifeCycle.stop(server);
     }
 
     @Override
-    public void close() throws IOException {
+    public void close() {
         stop();
         front.close();
         tunnel.close();
