@@ -28,6 +28,9 @@ class DocumentReferencesIT {
 
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)");
 
+    /** The safety checker's messages cite a section of its guide by the heading. */
+    private static final Pattern SAFETY_SECTION = Pattern.compile("seeGuide\\(\"(.+?)\"\\)");
+
     private final List<String> files =
             Command.of("git", "ls-files").in(Checkout.root()).check().lines().toList();
 
@@ -48,6 +51,16 @@ class DocumentReferencesIT {
                                 .filter(link -> !resolves(Checkout.resolve(file), link))
                                 .map(link -> file + " links to " + link)))
                 .isEmpty();
+    }
+
+    @Test
+    void shouldFindEverySectionThatSafetyViolationsCite() {
+        assertThat(files.stream()
+                        .filter(file -> file.startsWith("integrations/safety/src/main/"))
+                        .flatMap(file -> find(SAFETY_SECTION, Checkout.resolve(file))))
+                .isNotEmpty()
+                .isSubsetOf(find(HEADING, Checkout.resolve("docs/guides/safety-checker.md"))
+                        .toList());
     }
 
     private boolean exists(String path) {
