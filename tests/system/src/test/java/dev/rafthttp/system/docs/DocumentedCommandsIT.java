@@ -109,23 +109,11 @@ class DocumentedCommandsIT {
     }
 
     @Test
-    void shouldPrintMessageWhenReadmeSnippetIsPastedIntoMain() throws Exception {
+    void shouldPrintMessageWhenReadmeProgramRuns() throws Exception {
         String readme = Files.readString(CHECKOUT.resolve("README.md"));
         Matcher snippet = Pattern.compile("(?s)```java\\n(.*?)```").matcher(readme);
         assertThat(snippet.find()).isTrue();
-        Path source = Files.writeString(directory.resolve("Snippet.java"), """
-                import com.google.protobuf.ByteString;
-                import dev.rafthttp.*;
-                import dev.rafthttp.raftpb.*;
-                import dev.rafthttp.transport.*;
-                import java.util.concurrent.*;
-
-                class Snippet {
-                    public static void main(String[] args) {
-                %s
-                    }
-                }
-                """.formatted(snippet.group(1)));
+        Path source = Files.writeString(directory.resolve("Hello.java"), snippet.group(1));
 
         try (Loopback loopback = new Loopback()) {
             assertThat(Command.of(loopback.command(Jvm.source(source).words())).check())
