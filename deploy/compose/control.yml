@@ -1,4 +1,4 @@
-# The control group for docs/guides/cluster-tests.md: examples/etcd-raft on etcd's own transport, without sidecars.
+# The control group for tests/chaos/README.md: examples/etcd-raft on etcd's own transport, without sidecars.
 #
 #   docker compose -f deploy/compose/control.yml up
 #   curl -X PUT -d hello http://127.0.0.1:8481/kv/greeting

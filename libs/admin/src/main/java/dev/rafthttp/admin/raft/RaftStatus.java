@@ -10,7 +10,7 @@ import java.util.Optional;
 
 /**
  * The {@code raft} object in {@code GET /v1/status}. Values that cannot be inferred are empty. The components up to
- * {@code followers} describe group 0. See docs/guides/operations.md for the field definitions.
+ * {@code followers} describe group 0. See docs/sidecar-api.yaml for the field definitions.
  *
  * @param time when the status was computed
  * @param stale true if no leader has confirmed the state of group 0 recently; otherwise absent. The leader, term,
