@@ -33,13 +33,6 @@ record Summary(Results results) {
     private static final String OPENING = "<!--benchmarks-->\n";
     private static final String CLOSING = "<!--/benchmarks-->";
 
-    private static final String METHOD = """
-
-            Medians of %s of `bin/rafthttp-bench report`. A bold figure beat every round of the others.
-            Machine: %s; %s.
-            The stores have a larger heap, and were measured with %s.
-            """;
-
     /** Returns the README with its tables replaced. */
     String render() throws IOException {
         String page = Files.readString(Checkout.resolve(README));
@@ -61,12 +54,12 @@ record Summary(Results results) {
                 + "\n| Durable writes/s, 64 writers, no TLS | MicroRaft on rafthttp | SOFAJRaft |\n"
                 + "|---|---:|---:|\n"
                 + Results.GROUP_COUNTS.stream().map(this::storeRow).collect(Collectors.joining())
-                + Lines.format(
-                        METHOD,
-                        results.fact("rounds"),
-                        results.fact("machine"),
-                        results.fact("java"),
-                        results.fact("java-stores"));
+                + Lines.format("""
+
+                        Medians of %s of `bin/rafthttp-bench report`. A bold figure beat every round of the others.
+                        Machine: %s; %s.
+                        """, results.fact("rounds"), results.fact("machine"), results.fact("java"))
+                + "The stores have a larger heap, and were measured with " + results.fact("java-stores") + ".\n";
     }
 
     private String storeRow(int groups) {
