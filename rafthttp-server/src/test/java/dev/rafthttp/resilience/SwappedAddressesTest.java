@@ -9,7 +9,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.SnapshotSource;
-import dev.rafthttp.internal.error.ClusterMismatchException;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.transport.fixture.TestMember;
@@ -65,7 +65,8 @@ class SwappedAddressesTest {
                         .toCompletableFuture())
                 .failsWithin(Duration.ofMinutes(1))
                 .withThrowableOfType(ExecutionException.class)
-                .withCauseInstanceOf(ClusterMismatchException.class);
+                .havingCause()
+                .matches(FailureReason.WRONG_MEMBER::matches);
         assertThat(atOthers).isEmpty();
         assertThat(one.statusOf(two.id()).lanes().values())
                 .allSatisfy(lane -> assertThat(lane.delivered()).isZero());

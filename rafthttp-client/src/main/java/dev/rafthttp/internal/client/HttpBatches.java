@@ -5,8 +5,9 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.FrameTooLargeException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.peer.Peer;
@@ -107,7 +108,8 @@ final class HttpBatches implements BatchSender.Transport {
                     } else if (groups.size() <= Acknowledgement.MAX_DROPPED_GROUPS * Long.BYTES) {
                         groups.writeBytes(BufferUtil.toArray(content));
                     } else {
-                        response.abort(new PeerUnreachableException(
+                        response.abort(new PeerException(
+                                FailureReason.INVALID_RESPONSE,
                                 "acknowledgement lists more than " + Acknowledgement.MAX_DROPPED_GROUPS + " groups"));
                     }
                 }));
@@ -115,7 +117,7 @@ final class HttpBatches implements BatchSender.Transport {
             first = request;
         }
         request.send(result -> onComplete(batch, result, text, ByteBuffer.wrap(groups.toByteArray()), outcome));
-        return () -> request.abort(new PeerUnreachableException("stream closed"));
+        return () -> request.abort(PeerException.canceled("stream closed"));
     }
 
     @Override
@@ -153,7 +155,7 @@ final class HttpBatches implements BatchSender.Transport {
             }
             try {
                 onAccepted(response, Acknowledgement.decodeGroups(body), outcome);
-            } catch (PeerUnreachableException e) {
+            } catch (PeerException e) {
                 outcome.rejected(e);
             }
         } else if (response.getStatus() == HttpStatus.PAYLOAD_TOO_LARGE_413) {
@@ -179,8 +181,10 @@ final class HttpBatches implements BatchSender.Transport {
                             groups),
                     response.getStatus() != HttpStatus.ACCEPTED_202));
         } else {
-            outcome.rejected(new PeerUnreachableException("invalid " + Protocol.ACK + " header "
-                    + LogText.quoted(header) + " from peer " + peer.id() + " at " + url + ": expected three numbers"));
+            outcome.rejected(new PeerException(
+                    FailureReason.INVALID_RESPONSE,
+                    "invalid " + Protocol.ACK + " header " + LogText.quoted(header) + " from peer " + peer.id() + " at "
+                            + url + ": expected three numbers"));
         }
     }
 }

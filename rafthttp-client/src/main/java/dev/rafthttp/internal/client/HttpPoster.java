@@ -1,7 +1,8 @@
 package dev.rafthttp.internal.client;
 
 import dev.rafthttp.Dialect;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.send.Poster;
@@ -56,7 +57,7 @@ final class HttpPoster implements Poster {
     public void post(URI base, Message message, Outcome outcome) {
         Peer peer = peerSupplier.get();
         if (!http.isRunning()) {
-            outcome.failed(new PeerUnreachableException("transport is not running"));
+            outcome.failed(new PeerException(FailureReason.CANNOT_SEND, "transport is not running"));
             return;
         }
         ByteBuffer encoded = ByteBuffer.wrap(message.toByteArray());
@@ -111,13 +112,13 @@ final class HttpPoster implements Poster {
         Request.Content body = PacedBody.of(message, pacer, environment.executor(), waitNanos -> {
             outcome.paused(waitNanos);
             if (peer.isClosed()) {
-                post.abort(new PeerUnreachableException("peer " + peer.id() + " has been removed or closed"));
+                post.abort(PeerException.canceled("peer " + peer.id() + " has been removed or closed"));
             }
         });
         post.request().body(body).onResponseSuccess(response -> {
             if (!ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.NO_CONTENT_204)) {
                 // Jetty would send the rest of the body before it completes the exchange.
-                post.abort(new PeerUnreachableException("MsgSnap rejected"));
+                post.abort(new PeerException(FailureReason.REJECTED, "MsgSnap rejected"));
             }
         });
     }

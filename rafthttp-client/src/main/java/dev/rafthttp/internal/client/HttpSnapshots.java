@@ -4,21 +4,22 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.FrameTooLargeException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.protocol.RejectionResponse;
+import dev.rafthttp.internal.protocol.UploadResponse.Status;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.internal.snapshot.UploadRequest.ToUpload;
-import dev.rafthttp.internal.snapshot.UploadResponse.Status;
 import dev.rafthttp.internal.snapshot.send.BodyWriter;
 import dev.rafthttp.internal.snapshot.send.SnapshotClient;
 import dev.rafthttp.internal.snapshot.send.SnapshotClient.Part;
@@ -104,11 +105,11 @@ final class HttpSnapshots implements SnapshotClient {
         request.onResponseSuccess(response -> {
             if (uploadRequest instanceof Part && !isSuccess(uploadRequest, response)) {
                 // Jetty would send the rest of the body before it completes the exchange.
-                abortable.abort(new PeerUnreachableException("upload part rejected"));
+                abortable.abort(new PeerException(FailureReason.REJECTED, "upload part rejected"));
             }
         });
         abortable.send(result -> onComplete(url, uploadRequest, result, text, outcome));
-        return () -> abortable.abort(new PeerUnreachableException("upload request canceled"));
+        return () -> abortable.abort(PeerException.canceled("upload request canceled"));
     }
 
     private static void addHeaders(UploadRequest uploadRequest, HttpFields.Mutable fields) {
@@ -143,24 +144,24 @@ final class HttpSnapshots implements SnapshotClient {
         if (status < HttpStatus.OK_200 || isSuccess(uploadRequest, response)) {
             outcome.failed(
                     0,
-                    new PeerUnreachableException(
+                    PeerException.unreachable(
                             "peer " + peerId + " cannot be reached at " + url + ": "
                                     + Failures.brief(result.getFailure()),
                             result.getFailure()));
             return;
         }
         RaftTransportException cause = ResponseErrors.ofPost(headers.cluster(), peerId, url, response, text.toString());
-        Optional<RejectionResponse> classified = RejectionResponse.of(cause);
+        Optional<Rejection> classified = Rejection.behind(cause);
         Optional<RejectionReason> rejection = classified
-                .flatMap(RejectionResponse::reason)
+                .filter(Rejection::namesCluster)
+                .map(Rejection::reason)
                 .filter(stated -> stated != RejectionReason.NOT_FOUND && stated != RejectionReason.METHOD_NOT_ALLOWED);
         if (status == HttpStatus.PAYLOAD_TOO_LARGE_413) {
             outcome.failed(status, new FrameTooLargeException(url + " rejected the request body as too large (413)"));
         } else if (rejection.isPresent()) {
             outcome.rejected(rejection.get(), cause);
         } else if (UNSUPPORTED.contains(status)) {
-            outcome.unsupported(
-                    classified.filter(RejectionResponse::isFromMember).isPresent(), cause);
+            outcome.unsupported(classified.filter(Rejection::isFromMember).isPresent(), cause);
         } else {
             outcome.failed(status, cause);
         }
@@ -180,8 +181,10 @@ final class HttpSnapshots implements SnapshotClient {
         } catch (IllegalArgumentException e) {
             outcome.failed(
                     0,
-                    new PeerUnreachableException(
-                            "invalid upload response from peer " + peerId + " at " + url + ": " + e.getMessage(), e));
+                    new PeerException(
+                            FailureReason.INVALID_RESPONSE,
+                            "invalid upload response from peer " + peerId + " at " + url + ": " + e.getMessage(),
+                            e));
         }
     }
 }

@@ -4,7 +4,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.SnapshotProgress;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -145,7 +145,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
             return rejectionError(response);
         }
         Throwable cause = result.getFailure();
-        return new PeerUnreachableException(
+        return PeerException.unreachable(
                 "failed to send snapshot to peer " + peer + " at " + delivery.url() + ": " + Failures.brief(cause),
                 cause);
     }

@@ -7,7 +7,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.dial.Dialers;
@@ -215,7 +215,7 @@ final class PeerConnections {
         peer.close();
         idleCheck.cancel();
         prober.close();
-        dialers.close(new PeerUnreachableException("peer " + peer.id() + " has been removed or closed"));
+        dialers.close(PeerException.canceled("peer " + peer.id() + " has been removed or closed"));
         snapshots.close();
         ClientTls.forget(http, peer.id()::equals);
     }

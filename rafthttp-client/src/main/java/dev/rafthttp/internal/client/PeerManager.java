@@ -18,7 +18,8 @@ import dev.rafthttp.TransportStatus;
 import dev.rafthttp.internal.concurrent.CloseDeadline;
 import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
@@ -28,7 +29,7 @@ import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerRegistry;
-import dev.rafthttp.internal.protocol.RejectionResponse;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.runtime.Selectors;
 import dev.rafthttp.internal.runtime.TransportRuntime;
 import dev.rafthttp.internal.snapshot.send.SnapshotRateLimiter;
@@ -209,7 +210,7 @@ public final class PeerManager {
      * @param writing called when the connection is established. If the post fails after this call, the peer may have
      *     received the message
      * @return a stage that completes when the peer's Raft node has accepted the message. If the peer rejects the
-     *     message, {@link RejectionResponse#of} returns its response
+     *     message, {@link Rejection#behind} returns its response
      */
     public CompletionStage<Void> post(Envelope envelope, Runnable writing) {
         PeerConnections connections = peers.get(envelope.peer());
@@ -251,13 +252,13 @@ public final class PeerManager {
         return SnapshotSender.unsent(data, notAPeer(snapshot.peer()));
     }
 
-    private static PeerUnreachableException notAPeer(MemberId id) {
-        return new PeerUnreachableException("member " + id + " is not a peer");
+    private static PeerException notAPeer(MemberId id) {
+        return new PeerException(FailureReason.CANNOT_SEND, "member " + id + " is not a peer");
     }
 
     /** Returns why a snapshot should not be stored for a peer now: it is down, or had no space for the group's last. */
-    public Optional<PeerUnreachableException> snapshotRefusal(MemberId id, long group) {
-        return peers.find(id).flatMap(peer -> peer.health().snapshotRefusal(group));
+    public Optional<PeerException> snapshotRejection(MemberId id, long group) {
+        return peers.find(id).flatMap(peer -> peer.health().snapshotRejection(group));
     }
 
     public void setSnapshotRate(long bytesPerSecond) {

@@ -5,9 +5,9 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.GracefulClose;
-import dev.rafthttp.internal.error.IncompatibleVersionException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.link.DialedStream;
 import dev.rafthttp.internal.link.PeerEnvironment;
@@ -109,7 +109,7 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
     @Override
     public void dialTimedOut(long timeoutMillis) {
         if (!granted && !ended.get()) {
-            close(new PeerUnreachableException(
+            close(PeerException.unreachable(
                     "peer " + peer.id() + " at " + url + " did not respond within " + timeoutMillis + " ms"));
         }
     }
@@ -170,13 +170,17 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
         try {
             peerVersion = ServerVersion.ofHeader(text);
         } catch (IllegalArgumentException e) {
-            throw new IncompatibleVersionException("peer " + peer.id() + " at " + url + " sent an invalid version \""
-                    + text + "\": expected major.minor.patch");
+            throw new PeerException(
+                    FailureReason.INCOMPATIBLE,
+                    "peer " + peer.id() + " at " + url + " sent an invalid version \"" + text
+                            + "\": expected major.minor.patch");
         }
         ServerVersion minimum = ServerVersion.MIN_CLUSTER;
         if (peerVersion.isBefore(minimum)) {
-            throw new IncompatibleVersionException("peer " + peer.id() + " at " + url + " has version " + peerVersion
-                    + ", below the minimum supported version " + minimum);
+            throw new PeerException(
+                    FailureReason.INCOMPATIBLE,
+                    "peer " + peer.id() + " at " + url + " has version " + peerVersion
+                            + ", below the minimum supported version " + minimum);
         }
         return peerVersion;
     }
@@ -284,8 +288,8 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
         }
         Throwable failure = result.getFailure();
         return failure == null
-                ? new PeerUnreachableException("stream closed by the peer")
-                : new PeerUnreachableException("stream interrupted: " + Failures.brief(failure), failure);
+                ? PeerException.unreachable("stream closed by the peer")
+                : PeerException.unreachable("stream interrupted: " + Failures.brief(failure), failure);
     }
 
     @Override

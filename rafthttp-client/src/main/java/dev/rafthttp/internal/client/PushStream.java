@@ -4,7 +4,7 @@ import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.link.DialedStream;
 import dev.rafthttp.internal.link.PeerEnvironment;
@@ -131,7 +131,7 @@ final class PushStream implements DialedStream, StreamSink {
             if (closeCause.get() == null) {
                 acks.read(content);
             }
-        } catch (PeerUnreachableException e) {
+        } catch (PeerException e) {
             close(e);
         }
     }
@@ -149,7 +149,7 @@ final class PushStream implements DialedStream, StreamSink {
     @Override
     public void dialTimedOut(long timeoutMillis) {
         if (attached == null && !ended.get()) {
-            close(new PeerUnreachableException(
+            close(PeerException.unreachable(
                     "peer " + peer.id() + " at " + url + " did not accept the stream within " + timeoutMillis + " ms"));
         }
     }
@@ -214,7 +214,7 @@ final class PushStream implements DialedStream, StreamSink {
     private void responseEnded(Response response) {
         if (response.getStatus() == HttpStatus.OK_200) {
             OutboundStream stream = attached;
-            Throwable unexpected = new PeerUnreachableException("stream closed by peer " + peer.id());
+            Throwable unexpected = PeerException.unreachable("stream closed by peer " + peer.id());
             if (stream == null) {
                 close(unexpected);
             } else {
@@ -234,7 +234,7 @@ final class PushStream implements DialedStream, StreamSink {
         if (stream != null) {
             Throwable failure = result.getFailure();
             try {
-                stream.close(new PeerUnreachableException("stream interrupted: " + Failures.brief(failure), failure));
+                stream.close(PeerException.unreachable("stream interrupted: " + Failures.brief(failure), failure));
             } finally {
                 listener.lost();
             }

@@ -8,17 +8,17 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
-import dev.rafthttp.internal.error.ClusterMismatchException;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.FrameTooLargeException;
-import dev.rafthttp.internal.error.IncompatibleVersionException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.protocol.Extensions;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionReason.RequestKind;
-import dev.rafthttp.internal.protocol.RejectionResponse;
 import java.net.URI;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -67,58 +67,72 @@ final class ResponseErrors {
             int status,
             HttpFields headers,
             String body) {
-        RejectionResponse response = new RejectionResponse(cluster, status, endToEnd(headers), body);
+        Rejection response = Rejection.parse(cluster, status, endToEnd(headers), body);
         RaftTransportException error = describe(asked, dialect, cluster, peer, url, response);
-        error.initCause(response);
+        error.initCause(new RejectedException(response));
         return error;
     }
 
     private static RaftTransportException describe(
-            RequestKind asked, Dialect dialect, ClusterId cluster, MemberId peer, URI url, RejectionResponse response) {
+            RequestKind asked, Dialect dialect, ClusterId cluster, MemberId peer, URI url, Rejection response) {
         String subject = "peer " + peer + " at " + url;
         int status = response.status();
         String text = response.body().strip();
         if (asked == RequestKind.STREAM && isEtcdsRejectionOfPush(response)) {
             // Not permanent, because the response does not prove that it comes from a member.
-            return new PeerUnreachableException(subject + " responded with 405, as etcd does; probably a "
-                    + Protocol.dialectMismatch(Dialect.PUSH));
+            return new PeerException(
+                    FailureReason.REJECTED,
+                    subject + " responded with 405, as etcd does; probably a "
+                            + Protocol.dialectMismatch(Dialect.PUSH));
         }
+        if (response.meansRemoved(asked)) {
+            return new RemovedMemberException(
+                    peer, subject + " reports that this member was removed from the cluster (" + status + ")");
+        }
+        // This is the only rejection that is trusted from another cluster.
+        if (response.namesCluster() && response.isExactly(RejectionReason.CLUSTER_ID_MISMATCH)) {
+            return new PeerException(
+                    FailureReason.WRONG_MEMBER,
+                    subject + " belongs to another cluster (ID "
+                            + LogText.shortened(
+                                    String.valueOf(response.header(Protocol.CLUSTER_ID)), MAX_QUOTED_CHARACTERS)
+                            + ")");
+        }
+        String quoted =
+                subject + " responded with " + status + " \"" + LogText.shortened(text, MAX_QUOTED_CHARACTERS) + "\"";
         if (isRejectionOfPlainHttp(url, response)) {
-            return new PeerUnreachableException(subject + " responded with 400 \""
-                    + LogText.shortened(text, MAX_QUOTED_CHARACTERS) + "\"" + USE_HTTPS);
+            return new PeerException(FailureReason.REJECTED, quoted + USE_HTTPS);
         }
-        return switch (response.meaning(asked)) {
-            case REMOVED ->
-                new RemovedMemberException(
-                        peer, subject + " reports that this member was removed from the cluster (" + status + ")");
-            case INCOMPATIBLE_VERSION ->
-                new IncompatibleVersionException(subject + " rejected this member's version as incompatible");
-            case OTHER_CLUSTER ->
-                new ClusterMismatchException(subject + " belongs to another cluster (ID "
-                        + LogText.shortened(String.valueOf(response.header(Protocol.CLUSTER_ID)), MAX_QUOTED_CHARACTERS)
-                        + ")");
-            case OTHER_MEMBER ->
-                new ClusterMismatchException(subject + " has a different member ID; check the peer URL");
-            case OTHER_DIALECT ->
-                new IncompatibleVersionException(
-                        subject + " rejected the stream: " + Protocol.dialectMismatch(dialect));
-            case TOO_LARGE -> new FrameTooLargeException(subject + " rejected the message as too large (413)");
-            case UNREACHABLE ->
-                new PeerUnreachableException(subject + " responded with " + status + " \""
-                        + LogText.shortened(text, MAX_QUOTED_CHARACTERS) + "\""
-                        + (response.isFromMember() ? "" : " (response is not from cluster " + cluster + ")"));
-        };
+        if (!response.isFromMember()) {
+            return new PeerException(
+                    FailureReason.REJECTED, quoted + " (response is not from cluster " + cluster + ")");
+        }
+        if (response.isExactly(RejectionReason.INCOMPATIBLE_VERSION)) {
+            return new PeerException(
+                    FailureReason.INCOMPATIBLE, subject + " rejected this member's version as incompatible");
+        }
+        if (response.isExactly(RejectionReason.TO_FIELD_MISMATCH)) {
+            return new PeerException(
+                    FailureReason.WRONG_MEMBER, subject + " has a different member ID; check the peer URL");
+        }
+        if (response.isExactly(RejectionReason.DIALECT_MISMATCH)) {
+            return new PeerException(
+                    FailureReason.INCOMPATIBLE, subject + " rejected the stream: " + Protocol.dialectMismatch(dialect));
+        }
+        return status == RejectionReason.POST_TOO_LARGE.status()
+                ? new FrameTooLargeException(subject + " rejected the message as too large (413)")
+                : new PeerException(FailureReason.REJECTED, quoted);
     }
 
     /** WIRE: etcd allows only GET under its stream path, and states no cluster ID when it rejects another method. */
-    private static boolean isEtcdsRejectionOfPush(RejectionResponse response) {
+    private static boolean isEtcdsRejectionOfPush(Rejection response) {
         return response.status() == HttpStatus.METHOD_NOT_ALLOWED_405
                 && "GET".equals(response.header("Allow"))
                 && !response.namesCluster();
     }
 
     /** The TLS ports of Go's server, nginx and Apache httpd explain this mistake in a plain response. */
-    private static boolean isRejectionOfPlainHttp(URI url, RejectionResponse response) {
+    private static boolean isRejectionOfPlainHttp(URI url, Rejection response) {
         return HttpScheme.HTTP.is(url.getScheme())
                 && response.status() == HttpStatus.BAD_REQUEST_400
                 && !response.namesCluster()
@@ -137,8 +151,10 @@ final class ResponseErrors {
             RequestKind asked, ClusterId cluster, MemberId peer, URI url, Response response, String body) {
         if (response.getVersion() == null) {
             // Jetty makes up the status 400 for bytes that are not a status line, such as a TLS alert.
-            return new PeerUnreachableException("peer " + peer + " at " + url + " did not respond with HTTP"
-                    + (HttpScheme.HTTP.is(url.getScheme()) ? USE_HTTPS : ""));
+            return new PeerException(
+                    FailureReason.INVALID_RESPONSE,
+                    "peer " + peer + " at " + url + " did not respond with HTTP"
+                            + (HttpScheme.HTTP.is(url.getScheme()) ? USE_HTTPS : ""));
         }
         Dialect dialect = HttpMethod.GET.is(response.getRequest().getMethod()) ? Dialect.ETCD : Dialect.PUSH;
         return of(asked, dialect, cluster, peer, url, response.getStatus(), response.getHeaders(), body);
@@ -150,7 +166,8 @@ final class ResponseErrors {
         if (checksums != Checksums.ON || agreed.hasChecksums()) {
             return Optional.empty();
         }
-        return Optional.of(new IncompatibleVersionException(
+        return Optional.of(new PeerException(
+                FailureReason.INCOMPATIBLE,
                 "checksums are required, but peer " + peer + " at " + url + " accepted the stream without them"));
     }
 
@@ -210,7 +227,7 @@ final class ResponseErrors {
             return ofStream(cluster, peer, url, response, body.toString());
         }
         Throwable failure = result.getFailure();
-        return new PeerUnreachableException(
+        return PeerException.unreachable(
                 "peer " + peer + " cannot be reached at " + url + ": " + Failures.brief(failure), failure);
     }
 }

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.log.LogText;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -21,7 +22,8 @@ final class ResponseText {
         text.writeBytes(kept);
         if (content.hasRemaining()) {
             content.position(content.limit());
-            request.abort(new PeerUnreachableException("response body exceeds " + LogText.size(MAX_BYTES)));
+            request.abort(new PeerException(
+                    FailureReason.INVALID_RESPONSE, "response body exceeds " + LogText.size(MAX_BYTES)));
         }
     }
 

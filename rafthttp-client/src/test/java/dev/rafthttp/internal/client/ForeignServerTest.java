@@ -23,7 +23,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.TestConfig;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
@@ -135,7 +135,8 @@ class ForeignServerTest extends DialFixture {
         assertThat(sent)
                 .failsWithin(Duration.ofSeconds(30))
                 .withThrowableThat()
-                .withCauseExactlyInstanceOf(PeerUnreachableException.class);
+                .havingCause()
+                .matches(FailureReason.REJECTED::matches);
         await().until(() -> reports.snapshots().size() == 2);
         assertThat(reports.snapshots()).containsOnly(SnapshotStatus.FAILURE);
         assertThat(lane(manager, Lane.PIPELINE).delivered()).isZero();

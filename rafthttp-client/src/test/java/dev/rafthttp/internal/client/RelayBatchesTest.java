@@ -9,8 +9,8 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.Direction;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.error.ClusterMismatchException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.runtime.TransportRuntime;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -49,7 +49,7 @@ class RelayBatchesTest {
 
     private void closeStream() {
         manager.closeStream(
-                REMOTE, StreamType.MESSAGE, Direction.OUTBOUND, new PeerUnreachableException("the other half is gone"));
+                REMOTE, StreamType.MESSAGE, Direction.OUTBOUND, PeerException.unreachable("the other half is gone"));
     }
 
     private void awaitEvents(String... events) {
@@ -76,7 +76,7 @@ class RelayBatchesTest {
         dial();
 
         awaitEvents("refused message");
-        assertThat(hooks.causes()).singleElement().isInstanceOf(ClusterMismatchException.class);
+        assertThat(hooks.causes()).singleElement().matches(FailureReason.WRONG_MEMBER::matches);
     }
 
     @Test

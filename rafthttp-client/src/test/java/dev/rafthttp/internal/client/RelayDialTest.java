@@ -16,8 +16,8 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.error.ClusterMismatchException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.runtime.TransportRuntime;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the dials that a relay starts in etcd's dialect, and the events that it receives. */
 class RelayDialTest {
-    private static final PeerUnreachableException CAUSE = new PeerUnreachableException("the other half is gone");
+    private static final PeerException CAUSE = PeerException.unreachable("the other half is gone");
 
     private final RecordingRelayHooks hooks = new RecordingRelayHooks();
     private final RecordingCallback raft = new RecordingCallback();
@@ -183,7 +183,7 @@ class RelayDialTest {
 
         awaitEvents("refused message");
         await().during(Duration.ofMillis(300)).until(() -> dials() == 1);
-        assertThat(hooks.causes()).singleElement().isInstanceOf(ClusterMismatchException.class);
+        assertThat(hooks.causes()).singleElement().matches(FailureReason.WRONG_MEMBER::matches);
         assertThat(hooks.events()).hasSize(1);
     }
 

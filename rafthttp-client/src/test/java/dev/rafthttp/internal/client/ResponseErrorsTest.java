@@ -6,10 +6,8 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.internal.error.ClusterMismatchException;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.FrameTooLargeException;
-import dev.rafthttp.internal.error.IncompatibleVersionException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectionReason.RequestKind;
 import java.net.URI;
@@ -25,8 +23,7 @@ class ResponseErrorsTest {
     private static final URI URL = URI.create("http://10.0.0.2:2380");
 
     static final List<Arguments> RESPONSES = List.of(
-            Arguments.of(
-                    RequestKind.POST, 400, "error unmarshalling raft message\n", PeerUnreachableException.class, false),
+            Arguments.of(RequestKind.POST, 400, "error unmarshalling raft message\n", FailureReason.REJECTED, false),
             Arguments.of(
                     RequestKind.POST,
                     403,
@@ -39,49 +36,45 @@ class ResponseErrorsTest {
                     "cannot process message from removed member",
                     RemovedMemberException.class,
                     true),
-            Arguments.of(RequestKind.POST, 403, "RBAC: access denied", PeerUnreachableException.class, false),
+            Arguments.of(RequestKind.POST, 403, "RBAC: access denied", FailureReason.REJECTED, false),
             Arguments.of(
                     RequestKind.POST,
                     403,
                     "cannot process message to mismatch member\n",
-                    PeerUnreachableException.class,
+                    FailureReason.REJECTED,
                     false),
-            Arguments.of(RequestKind.POST, 403, "", PeerUnreachableException.class, false),
+            Arguments.of(RequestKind.POST, 403, "", FailureReason.REJECTED, false),
             Arguments.of(
                     RequestKind.STREAM,
                     403,
                     "cannot process message from removed member\n",
-                    PeerUnreachableException.class,
+                    FailureReason.REJECTED,
                     false),
-            Arguments.of(RequestKind.STREAM, 403, "RBAC: access denied", PeerUnreachableException.class, false),
-            Arguments.of(RequestKind.POST, 404, "invalid path\n", PeerUnreachableException.class, false),
-            Arguments.of(RequestKind.POST, 404, "invalid from\n", PeerUnreachableException.class, false),
-            Arguments.of(RequestKind.POST, 404, "error sender not found\n", PeerUnreachableException.class, false),
-            Arguments.of(RequestKind.POST, 405, "Method Not Allowed\n", PeerUnreachableException.class, false),
-            Arguments.of(RequestKind.POST, 410, "removed member\n", PeerUnreachableException.class, false),
+            Arguments.of(RequestKind.STREAM, 403, "RBAC: access denied", FailureReason.REJECTED, false),
+            Arguments.of(RequestKind.POST, 404, "invalid path\n", FailureReason.REJECTED, false),
+            Arguments.of(RequestKind.POST, 404, "invalid from\n", FailureReason.REJECTED, false),
+            Arguments.of(RequestKind.POST, 404, "error sender not found\n", FailureReason.REJECTED, false),
+            Arguments.of(RequestKind.POST, 405, "Method Not Allowed\n", FailureReason.REJECTED, false),
+            Arguments.of(RequestKind.POST, 410, "removed member\n", FailureReason.REJECTED, false),
             Arguments.of(RequestKind.STREAM, 410, "removed member\n", RemovedMemberException.class, true),
             Arguments.of(RequestKind.STREAM, 410, "", RemovedMemberException.class, true),
-            Arguments.of(RequestKind.POST, 412, "incompatible version\n", IncompatibleVersionException.class, true),
-            Arguments.of(RequestKind.POST, 412, "cluster ID mismatch\n", ClusterMismatchException.class, true),
-            Arguments.of(RequestKind.POST, 412, "to field mismatch\n", ClusterMismatchException.class, true),
-            Arguments.of(RequestKind.POST, 412, "something newer\n", PeerUnreachableException.class, false),
-            Arguments.of(RequestKind.POST, 412, "", PeerUnreachableException.class, false),
+            Arguments.of(RequestKind.POST, 412, "incompatible version\n", FailureReason.INCOMPATIBLE, true),
+            Arguments.of(RequestKind.POST, 412, "cluster ID mismatch\n", FailureReason.WRONG_MEMBER, true),
+            Arguments.of(RequestKind.POST, 412, "to field mismatch\n", FailureReason.WRONG_MEMBER, true),
+            Arguments.of(RequestKind.POST, 412, "something newer\n", FailureReason.REJECTED, false),
+            Arguments.of(RequestKind.POST, 412, "", FailureReason.REJECTED, false),
             Arguments.of(RequestKind.POST, 413, "", FrameTooLargeException.class, false),
-            Arguments.of(
-                    RequestKind.POST, 500, "error processing raft message\n", PeerUnreachableException.class, false),
-            Arguments.of(RequestKind.POST, 503, "", PeerUnreachableException.class, false));
+            Arguments.of(RequestKind.POST, 500, "error processing raft message\n", FailureReason.REJECTED, false),
+            Arguments.of(RequestKind.POST, 503, "", FailureReason.REJECTED, false));
 
     @ParameterizedTest
     @FieldSource("RESPONSES")
     void shouldMapErrorResponseToException(
-            RequestKind kind,
-            int status,
-            String body,
-            Class<? extends RaftTransportException> cause,
-            boolean permanent) {
+            RequestKind kind, int status, String body, Object reasonOrType, boolean permanent) {
         RaftTransportException error = ofMember(kind, status, body);
 
-        assertThat(error).isExactlyInstanceOf(cause).hasMessageContaining("peer b2 at http://10.0.0.2:2380");
+        assertThat(Transports.reasonOrType(error)).isEqualTo(reasonOrType);
+        assertThat(error).hasMessageContaining("peer b2 at http://10.0.0.2:2380");
         assertThat(error.isPermanent()).isEqualTo(permanent);
     }
 
@@ -98,7 +91,7 @@ class ResponseErrorsTest {
                         405,
                         "Method Not Allowed\n",
                         HttpFields.build().put("Allow", "GET")))
-                .isExactlyInstanceOf(PeerUnreachableException.class)
+                .matches(FailureReason.REJECTED::matches)
                 .hasMessageContainingAll("this member uses push and its peer uses etcd", "--peer-dialect");
     }
 
@@ -139,22 +132,19 @@ class ResponseErrorsTest {
 
     @ParameterizedTest
     @FieldSource("RESPONSES")
-    void shouldTreatResponseFromOutsideClusterAsUnreachable(RequestKind kind, int status, String body) {
+    void shouldTreatResponseFromOutsideClusterAsTemporary(RequestKind kind, int status, String body) {
         assertThat(of(kind, status, body, HttpFields.build().put(Protocol.SERVER_VERSION, "3.6.0")))
-                .isExactlyInstanceOf(PeerUnreachableException.class)
+                .matches(FailureReason.REJECTED::matches)
                 .hasMessageEndingWith("(response is not from cluster c1)");
-        assertThat(of(kind, status, body, headers("dead")))
-                .isExactlyInstanceOf(
-                        body.startsWith("cluster ID")
-                                ? ClusterMismatchException.class
-                                : PeerUnreachableException.class);
+        assertThat(Transports.reasonOrType(of(kind, status, body, headers("dead"))))
+                .isEqualTo(body.startsWith("cluster ID") ? FailureReason.WRONG_MEMBER : FailureReason.REJECTED);
     }
 
     @Test
     void shouldRequireVersionHeaderOnlyInStreamRemovalResponse() {
         HttpFields headers = HttpFields.build().put(Protocol.CLUSTER_ID, "c1");
 
-        assertThat(of(RequestKind.STREAM, 410, "removed member", headers)).isInstanceOf(PeerUnreachableException.class);
+        assertThat(of(RequestKind.STREAM, 410, "removed member", headers)).matches(FailureReason.REJECTED::matches);
         assertThat(of(RequestKind.POST, 403, "cannot process message from removed member", headers))
                 .isInstanceOf(RemovedMemberException.class);
     }

@@ -23,10 +23,8 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.TestSnapshots;
-import dev.rafthttp.internal.error.ClusterMismatchException;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.FrameTooLargeException;
-import dev.rafthttp.internal.error.IncompatibleVersionException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.runtime.TransportRuntime;
 import dev.rafthttp.internal.snapshot.send.SnapshotRateLimiter;
@@ -287,20 +285,20 @@ class SnapshotSenderIT {
         return Stream.of(
                 Arguments.of(
                         "403 Forbidden", "cannot process message from removed member", RemovedMemberException.class),
-                Arguments.of("403 Forbidden", "RBAC: access denied", PeerUnreachableException.class),
-                Arguments.of("410 Gone", "removed member", PeerUnreachableException.class),
-                Arguments.of("412 Precondition Failed", "cluster ID mismatch", ClusterMismatchException.class),
-                Arguments.of("412 Precondition Failed", "incompatible version", IncompatibleVersionException.class),
+                Arguments.of("403 Forbidden", "RBAC: access denied", FailureReason.REJECTED),
+                Arguments.of("410 Gone", "removed member", FailureReason.REJECTED),
+                Arguments.of("412 Precondition Failed", "cluster ID mismatch", FailureReason.WRONG_MEMBER),
+                Arguments.of("412 Precondition Failed", "incompatible version", FailureReason.INCOMPATIBLE),
                 Arguments.of("413 Payload Too Large", "too large", FrameTooLargeException.class),
-                Arguments.of("500 Internal Server Error", "failed to save KV snapshot", PeerUnreachableException.class),
-                Arguments.of("200 OK", "well done", PeerUnreachableException.class),
-                Arguments.of("307 Temporary Redirect", "elsewhere", PeerUnreachableException.class));
+                Arguments.of("500 Internal Server Error", "failed to save KV snapshot", FailureReason.REJECTED),
+                Arguments.of("200 OK", "well done", FailureReason.REJECTED),
+                Arguments.of("307 Temporary Redirect", "elsewhere", FailureReason.REJECTED));
     }
 
     @ParameterizedTest
     @MethodSource("rejections")
-    void shouldFailImmediatelyWhenRejectedBeforeBodyCompletes(
-            String status, String body, Class<RaftTransportException> type) throws Exception {
+    void shouldFailImmediatelyWhenRejectedBeforeBodyCompletes(String status, String body, Object reasonOrType)
+            throws Exception {
         String response = "HTTP/1.1 " + status + "\r\nX-Etcd-Cluster-ID: c1\r\nContent-Length: " + body.length()
                 + "\r\n\r\n" + body;
         start(config());
@@ -308,11 +306,12 @@ class SnapshotSenderIT {
             respondEarly(read, response);
             TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-            assertThat(failureOf(send(snapshot(1), snapshotData, HUGE))).isInstanceOf(type);
+            assertThat(Transports.reasonOrType(failureOf(send(snapshot(1), snapshotData, HUGE))))
+                    .isEqualTo(reasonOrType);
 
             assertThat(snapshotData.isClosed()).isTrue();
         }
-        await().until(() -> reports.removals().size() == (type.equals(RemovedMemberException.class) ? 1 : 0));
+        await().until(() -> reports.removals().size() == (reasonOrType.equals(RemovedMemberException.class) ? 1 : 0));
         await().untilAsserted(() -> assertThat(reports.unreachable()).contains(REMOTE));
         expectReported(SnapshotStatus.FAILURE, SnapshotStatus.FAILURE);
     }
@@ -334,7 +333,7 @@ class SnapshotSenderIT {
         start(pullConfig().snapshotTimeout(Duration.ofMillis(500)));
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThat(failureOf(send(snapshot(1), snapshotData, HUGE))).isInstanceOf(PeerUnreachableException.class);
+        assertThat(failureOf(send(snapshot(1), snapshotData, HUGE))).matches(FailureReason.UNREACHABLE::matches);
 
         assertThat(snapshotData.isClosed()).isTrue();
         expectReported(SnapshotStatus.FAILURE);
@@ -351,7 +350,7 @@ class SnapshotSenderIT {
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
         assertThat(failureOf(send(snapshot(1), snapshotData, HUGE)))
-                .isInstanceOf(PeerUnreachableException.class)
+                .matches(FailureReason.UNREACHABLE::matches)
                 .hasMessageStartingWith("failed to send snapshot to peer b2 at " + peer.url() + ": ");
 
         assertThat(snapshotData.isClosed()).isTrue();
@@ -363,7 +362,7 @@ class SnapshotSenderIT {
         manager = Transports.started(config(), reports, NOWHERE);
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThat(failureOf(send(snapshot(1), snapshotData, HUGE))).isInstanceOf(PeerUnreachableException.class);
+        assertThat(failureOf(send(snapshot(1), snapshotData, HUGE))).matches(FailureReason.UNREACHABLE::matches);
 
         assertThat(snapshotData.isClosed()).isTrue();
         expectReported(SnapshotStatus.FAILURE);
@@ -393,7 +392,7 @@ class SnapshotSenderIT {
         start(config());
 
         assertThat(failureOf(send(snapshot(1), snapshotData, size)))
-                .isInstanceOf(PeerUnreachableException.class)
+                .matches(FailureReason.CANNOT_SEND::matches)
                 .hasMessage("failed to send snapshot to peer b2: " + reason);
 
         assertThat(snapshotData.isClosed()).isTrue();
@@ -410,7 +409,7 @@ class SnapshotSenderIT {
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
         assertThat(failureOf(send(snapshot(1), snapshotData, HUGE)))
-                .isInstanceOf(PeerUnreachableException.class)
+                .matches(FailureReason.UNREACHABLE::matches)
                 .hasMessageContaining("TimeoutException");
 
         assertThat(snapshotData.isClosed()).isTrue();

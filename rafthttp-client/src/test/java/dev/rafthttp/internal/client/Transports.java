@@ -11,6 +11,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.runtime.TransportRuntime;
 import dev.rafthttp.raftpb.Entry;
@@ -110,5 +111,10 @@ final class Transports {
                 .setFrom(LOCAL.value())
                 .setTo(REMOTE.value())
                 .setTerm(1);
+    }
+
+    /** Returns the reason of a {@link PeerException}, and the class of any other failure. */
+    static Object reasonOrType(Throwable failure) {
+        return failure instanceof PeerException exception ? exception.reason() : failure.getClass();
     }
 }

@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.codec.BlockHeader.Kind;
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.spi.Compression;
 import java.io.IOException;
@@ -123,7 +123,7 @@ public final class BlockReader implements AutoCloseable {
 
     private synchronized ByteBuffer decompress(int limit) {
         if (closed) {
-            throw new PeerUnreachableException("the stream has been closed");
+            throw PeerException.canceled("the stream has been closed");
         }
         if (decompressor == null) {
             throw corrupt("compressed block on an uncompressed stream");

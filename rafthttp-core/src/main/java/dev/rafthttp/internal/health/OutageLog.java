@@ -9,7 +9,7 @@ import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.Log;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
-import dev.rafthttp.internal.protocol.RejectionResponse;
+import dev.rafthttp.internal.protocol.RejectedException;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -164,8 +164,9 @@ public final class OutageLog {
 
     private static boolean isRejection(RaftTransportException failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            if (cause instanceof RejectionResponse response) {
-                return !response.isUnavailable();
+            if (cause instanceof RejectedException rejected
+                    && rejected.rejection().isReceived()) {
+                return !rejected.rejection().isUnavailable();
             }
             // Treat only certificate errors and TLS alerts as rejections. Other TLS errors can also occur when a peer
             // shuts down during the handshake.

@@ -7,11 +7,11 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.internal.concurrent.Clock;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.log.Failures;
-import dev.rafthttp.internal.protocol.RejectionResponse;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import java.time.Instant;
@@ -111,8 +111,8 @@ public final class PeerHealth implements InternalListener {
             if (post.envelope().message().getType() != MessageType.MsgSnap) {
                 attemptFailed(post.cause());
             } else {
-                RejectionResponse.of(post.cause())
-                        .filter(RejectionResponse::isOutOfSpace)
+                Rejection.behind(post.cause())
+                        .filter(Rejection::isOutOfSpace)
                         .ifPresent(response -> shortage.recordRejected(
                                 post.envelope().group(), sizeOf(post.envelope(), post.dataBytes()), response));
             }
@@ -141,7 +141,7 @@ public final class PeerHealth implements InternalListener {
 
     /** Records a failed attempt to reach the peer, unless the response shows that the peer is running. */
     public void attemptFailed(Throwable cause) {
-        if (RejectionResponse.of(cause).map(RejectionResponse::meansDown).orElse(true)) {
+        if (Rejection.behind(cause).map(Rejection::meansDown).orElse(true)) {
             failedAttempt = new FailedAttempt(clock.nanoTime(), received.getAsLong(), Failures.brief(cause));
         }
     }
@@ -150,20 +150,19 @@ public final class PeerHealth implements InternalListener {
      * Returns the error for a new snapshot if the peer is known to be down: it is inactive, the last attempt to reach
      * it failed within five seconds, and nothing has arrived from it since.
      */
-    public Optional<PeerUnreachableException> outage() {
+    public Optional<PeerException> outage() {
         return Optional.ofNullable(failedAttempt)
                 .filter(last -> clock.nanoTime() - last.nanos < OUTAGE_NANOS
                         && received.getAsLong() == last.received
                         && activeSince().isEmpty())
-                .map(last ->
-                        new PeerUnreachableException("cannot send snapshot to an unreachable peer: " + last.error));
+                .map(last -> PeerException.unreachable("cannot send snapshot to an unreachable peer: " + last.error));
     }
 
     /**
      * Returns why it would be useless to store a group's snapshot for the peer now: the peer is {@linkplain #outage
      * down}, or has just had no space for one.
      */
-    public Optional<PeerUnreachableException> snapshotRefusal(long group) {
+    public Optional<PeerException> snapshotRejection(long group) {
         return outage().or(() -> shortage.error(group));
     }
 

@@ -6,7 +6,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.concurrent.Scheduler;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.log.Failures;
@@ -147,7 +147,7 @@ public final class PeerLog implements InternalListener {
     private void closed(PeerEvent.StreamClosed stream) {
         Throwable cause = stream.cause();
         boolean isInbound = stream.direction() == Direction.INBOUND;
-        boolean isDisconnect = cause instanceof PeerUnreachableException;
+        boolean isDisconnect = cause instanceof PeerException failure && !failure.isPermanent();
         String line = "closed the " + name(stream.type(), stream.direction()) + ": " + Failures.brief(cause);
         // Warn only about an error or invalid content. Other causes are routine, or part of an outage.
         if (isInbound && cause instanceof Error) {

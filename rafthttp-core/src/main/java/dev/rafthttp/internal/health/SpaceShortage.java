@@ -2,9 +2,11 @@ package dev.rafthttp.internal.health;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.concurrent.Clock;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.log.LogText;
-import dev.rafthttp.internal.protocol.RejectionResponse;
+import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -22,18 +24,18 @@ final class SpaceShortage {
     private final Clock clock;
 
     /** By group, oldest first. */
-    @GuardedBy("this") private final Map<Long, Rejection> rejections = new LinkedHashMap<>();
+    @GuardedBy("this") private final Map<Long, Pause> rejections = new LinkedHashMap<>();
 
-    private record Rejection(long nanos, long bytes, RejectionResponse response) {}
+    private record Pause(long nanos, long bytes, Rejection response) {}
 
     SpaceShortage(Clock clock) {
         this.clock = clock;
     }
 
-    synchronized void recordRejected(long group, long bytes, RejectionResponse response) {
+    synchronized void recordRejected(long group, long bytes, Rejection response) {
         removeExpired();
         rejections.remove(group);
-        rejections.put(group, new Rejection(clock.nanoTime(), bytes, response));
+        rejections.put(group, new Pause(clock.nanoTime(), bytes, response));
     }
 
     /**
@@ -45,20 +47,21 @@ final class SpaceShortage {
     }
 
     /** Returns the error for a group's next snapshot, with the peer's response as its cause, until the pause is over. */
-    synchronized Optional<PeerUnreachableException> error(long group) {
+    synchronized Optional<PeerException> error(long group) {
         removeExpired();
         return Optional.ofNullable(rejections.get(group))
-                .map(Rejection::response)
-                .map(response -> new PeerUnreachableException(
+                .map(Pause::response)
+                .map(response -> new PeerException(
+                        FailureReason.REJECTED,
                         "cannot send snapshot" + LogText.ofGroup(group) + " for " + PAUSE_SECONDS
                                 + " s after the peer responded with " + response.status() + " \""
                                 + LogText.shortened(response.body().strip(), MAX_QUOTED_CHARACTERS) + "\"",
-                        response));
+                        new RejectedException(response)));
     }
 
     @GuardedBy("this") private void removeExpired() {
         long now = clock.nanoTime();
-        Iterator<Rejection> oldest = rejections.values().iterator();
+        Iterator<Pause> oldest = rejections.values().iterator();
         while (oldest.hasNext() && now - oldest.next().nanos >= TimeUnit.SECONDS.toNanos(PAUSE_SECONDS)) {
             oldest.remove();
         }

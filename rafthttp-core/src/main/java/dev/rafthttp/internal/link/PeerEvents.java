@@ -9,7 +9,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.concurrent.Stages;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.events.Listeners;
@@ -116,7 +116,7 @@ public final class PeerEvents {
                 if (result != null) {
                     Stages.complete(
                             result.outcome(),
-                            report.failure().map(PeerUnreachableException::new).orElse(null));
+                            report.failure().map(PeerException::unreachable).orElse(null));
                 }
             }
         }

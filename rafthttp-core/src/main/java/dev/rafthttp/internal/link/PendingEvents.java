@@ -9,7 +9,7 @@ import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.log.Failures;
-import dev.rafthttp.internal.protocol.RejectionResponse;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,8 +44,7 @@ public final class PendingEvents {
 
     /** Adds an error response to a post or upload. The message is dropped only if the peer itself rejected it. */
     public void postRejected(Envelope envelope, long dataBytes, RaftTransportException cause) {
-        boolean inDoubt =
-                !RejectionResponse.of(cause).map(RejectionResponse::isDefinite).orElse(true);
+        boolean inDoubt = !Rejection.behind(cause).map(Rejection::isDefinite).orElse(true);
         addLoss(
                 new InternalEvent.PostFailed(envelope, dataBytes, cause, true, inDoubt),
                 cause instanceof FrameTooLargeException ? DropReason.TOO_LARGE : DropReason.REJECTED);

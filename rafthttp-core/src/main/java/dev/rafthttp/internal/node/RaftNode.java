@@ -6,8 +6,8 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.protocol.CustomResponse;
+import dev.rafthttp.internal.error.PeerException;
+import dev.rafthttp.internal.protocol.Rejection;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Optional;
@@ -31,7 +31,7 @@ public interface RaftNode {
     /** Processes a message from a stream. */
     CompletionStage<Void> process(Envelope envelope) throws Exception;
 
-    /** Processes the message of a {@code POST /raft} request. The stage may fail with a {@link CustomResponse}. */
+    /** Processes the message of a {@code POST /raft} request. The stage may fail with a {@linkplain Rejection#relayed relayed} response. */
     default CompletionStage<Void> processPost(Envelope envelope) throws Exception {
         return process(envelope);
     }
@@ -65,12 +65,12 @@ public interface RaftNode {
     }
 
     /** Returns why a member's snapshot should not be received now, if the node forwards it to a peer that is down or full. */
-    default Optional<PeerUnreachableException> snapshotRefusal(MemberId sender) {
+    default Optional<PeerException> snapshotRejection(MemberId sender) {
         return Optional.empty();
     }
 
-    /** Called with the message of a single request that was aborted because of a {@link #snapshotRefusal}. */
-    default void snapshotAborted(Envelope snapshot, PeerUnreachableException refusal) {}
+    /** Called with the message of a single request that was aborted because of a {@link #snapshotRejection}. */
+    default void snapshotAborted(Envelope snapshot, PeerException error) {}
 
     // Reports.
 

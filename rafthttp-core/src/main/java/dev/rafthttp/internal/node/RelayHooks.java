@@ -4,7 +4,7 @@ import dev.rafthttp.Direction;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.protocol.CustomResponse;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.tls.CertificateCheck;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.Optional;
@@ -30,7 +30,7 @@ public interface RelayHooks {
         /** Opens the stream. */
         void accept();
 
-        void reject(CustomResponse response);
+        void reject(Rejection rejection);
     }
 
     /**

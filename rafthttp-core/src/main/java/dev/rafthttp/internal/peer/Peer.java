@@ -13,7 +13,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.codec.GroupFrames;
 import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.health.PeerHealth;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.link.PeerEvents;
@@ -314,7 +314,7 @@ public final class Peer {
     public void close() {
         closed = true;
         health().close();
-        PeerUnreachableException cause = new PeerUnreachableException("peer " + id + " has been removed or closed");
+        PeerException cause = PeerException.canceled("peer " + id + " has been removed or closed");
         msgApp.close(cause);
         message.close(cause);
         pipeline.close();

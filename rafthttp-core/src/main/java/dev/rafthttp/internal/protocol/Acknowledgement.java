@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.protocol;
 
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -31,11 +32,12 @@ public record Acknowledgement(long delivered, long rejected, long linkHeartbeats
     /**
      * Decodes the remaining bytes as a group list.
      *
-     * @throws PeerUnreachableException if the list is malformed
+     * @throws PeerException if the list is malformed
      */
     public static List<Long> decodeGroups(ByteBuffer in) {
         if (in.remaining() % Long.BYTES != 0) {
-            throw new PeerUnreachableException(
+            throw new PeerException(
+                    FailureReason.INVALID_RESPONSE,
                     "invalid acknowledgement: group list length (" + in.remaining() + " bytes) is not a multiple of 8");
         }
         int count = checkedCount(in.remaining() / Long.BYTES);
@@ -45,12 +47,14 @@ public record Acknowledgement(long delivered, long rejected, long linkHeartbeats
     /**
      * Validates and returns the number of groups in an acknowledgement.
      *
-     * @throws PeerUnreachableException if the count is out of range
+     * @throws PeerException if the count is out of range
      */
     public static int checkedCount(int groups) {
         if (groups < 0 || groups > MAX_DROPPED_GROUPS) {
-            throw new PeerUnreachableException("invalid acknowledgement: group count "
-                    + Integer.toUnsignedString(groups) + " exceeds the limit of " + MAX_DROPPED_GROUPS);
+            throw new PeerException(
+                    FailureReason.INVALID_RESPONSE,
+                    "invalid acknowledgement: group count " + Integer.toUnsignedString(groups)
+                            + " exceeds the limit of " + MAX_DROPPED_GROUPS);
         }
         return groups;
     }

@@ -3,9 +3,9 @@ package dev.rafthttp.internal.protocol;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.internal.error.ClusterMismatchException;
-import dev.rafthttp.internal.error.IncompatibleVersionException;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.NodeDetachedException;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reasons for which a member or relay rejects a request. Each reason defines an HTTP status, a response text, and
- * how the sender interprets the response. Reasons that also exist in etcd use etcd's text.
+ * The reasons for which a member or relay rejects a request. Each reason defines an HTTP status and a response text.
+ * Reasons that also exist in etcd use etcd's text.
  *
  * <p>WIRE: a 403 response to a post means that the sender has been removed, and causes an etcd sender to shut down. A
  * {@link MessageRules} violation therefore never yields 403, even if the {@code from} field of a forwarded message
@@ -28,10 +28,10 @@ public enum RejectionReason {
     NO_NODE(503, "no Raft node is attached"),
     NODE_DETACHED(503, "the Raft node has detached"),
     // WIRE: the 412 responses are distinguished only by their text.
-    INCOMPATIBLE_VERSION(412, "incompatible version", Meaning.INCOMPATIBLE_VERSION),
-    CLUSTER_ID_MISMATCH(412, "cluster ID mismatch", Meaning.OTHER_CLUSTER),
-    TO_FIELD_MISMATCH(412, "to field mismatch", Meaning.OTHER_MEMBER),
-    DIALECT_MISMATCH(412, "dialect mismatch", Meaning.OTHER_DIALECT),
+    INCOMPATIBLE_VERSION(412, "incompatible version"),
+    CLUSTER_ID_MISMATCH(412, "cluster ID mismatch"),
+    TO_FIELD_MISMATCH(412, "to field mismatch"),
+    DIALECT_MISMATCH(412, "dialect mismatch"),
     CHECKSUMS_REQUIRED(412, "checksums required"),
     // WIRE: certificate errors must not use 403, because an etcd member that receives 403 concludes that it has been
     // removed. These errors are considered transient, because a new URL or certificate can fix them.
@@ -43,7 +43,7 @@ public enum RejectionReason {
     NOT_THE_API(404, "this port is for Raft peers; use the --listen-node address for the sidecar or relay API"),
     INVALID_PATH(404, "invalid path"),
     INVALID_FROM(404, "invalid from"),
-    REMOVED_MEMBER(410, "removed member", Meaning.REMOVED),
+    REMOVED_MEMBER(410, "removed member"),
     SENDER_NOT_FOUND(404, "error sender not found"),
     PEER_UNREACHABLE(503, "peer unreachable"),
     NOT_A_MEMBER(502, "the next hop is not a member of this cluster"),
@@ -53,14 +53,14 @@ public enum RejectionReason {
     BODY_ENCODED(415, "Unsupported Media Type"),
     // WIRE: this is the only rejection with status 403. etcd rejects posts from removed members in its server layer
     // rather than in its transport, and uses a different status and text.
-    POST_FROM_REMOVED_MEMBER(403, "cannot process message from removed member", Meaning.REMOVED),
+    POST_FROM_REMOVED_MEMBER(403, "cannot process message from removed member"),
     INVALID_BATCH(400, "invalid batch"),
     UNKNOWN_STREAM(409, "no such stream"),
     OFFSET_MISMATCH(409, "offset mismatch"),
     /** It is unknown whether Raft received the message. */
     OUTCOME_UNKNOWN(409, "outcome unknown"),
 
-    POST_TOO_LARGE(413, "raft message too large", Meaning.TOO_LARGE),
+    POST_TOO_LARGE(413, "raft message too large"),
     POST_OUT_OF_MEMORY(503, "not enough memory for the raft message"),
     POST_UNREADABLE(400, "error reading raft message"),
     POST_NO_MESSAGE(400, "error unmarshalling raft message"),
@@ -83,7 +83,6 @@ public enum RejectionReason {
 
     private final int status;
     private final String text;
-    private final Meaning meaning;
 
     /** The kind of request. The same status can mean different things for streams and posts. */
     public enum RequestKind {
@@ -92,32 +91,9 @@ public enum RejectionReason {
         POST
     }
 
-    /** How the sender interprets a rejection. */
-    public enum Meaning {
-        /** The sender has been removed from the cluster; see {@link RemovedMemberException}. */
-        REMOVED,
-        /** The versions are incompatible; see {@link IncompatibleVersionException}. */
-        INCOMPATIBLE_VERSION,
-        /** The peer belongs to another cluster; see {@link ClusterMismatchException}. */
-        OTHER_CLUSTER,
-        /** The server is not the member that was dialed; see {@link ClusterMismatchException}. */
-        OTHER_MEMBER,
-        /** The peer uses a different protocol dialect; see {@link IncompatibleVersionException}. */
-        OTHER_DIALECT,
-        /** The message is too large; see {@link dev.rafthttp.internal.error.FrameTooLargeException}. */
-        TOO_LARGE,
-        /** Any other rejection; see {@link dev.rafthttp.internal.error.PeerUnreachableException}. */
-        UNREACHABLE
-    }
-
     RejectionReason(int status, String text) {
-        this(status, text, Meaning.UNREACHABLE);
-    }
-
-    RejectionReason(int status, String text, Meaning meaning) {
         this.status = status;
         this.text = text;
-        this.meaning = meaning;
     }
 
     public int status() {
@@ -145,26 +121,6 @@ public enum RejectionReason {
         return clusterId.toString().equals(header.apply(Protocol.CLUSTER_ID));
     }
 
-    /** Returns what a status and a stripped body would mean if they came from a member. */
-    static Meaning claimed(RequestKind kind, int status, String text) {
-        for (RejectionReason rejection : values()) {
-            if (rejection.status == status && rejection.matches(kind, text)) {
-                return rejection.meaning;
-            }
-        }
-        return Meaning.UNREACHABLE;
-    }
-
-    private boolean matches(RequestKind kind, String body) {
-        return switch (this) {
-            // These rejections are identified by the status alone, regardless of the response text.
-            case REMOVED_MEMBER -> kind == RequestKind.STREAM;
-            case POST_TOO_LARGE -> true;
-            case POST_FROM_REMOVED_MEMBER -> kind == RequestKind.POST && text.equals(body);
-            default -> text.equals(body);
-        };
-    }
-
     /** Returns the rejection for a posted message that failed validation. */
     public static RejectionReason of(DropReason reason) {
         return switch (reason) {
@@ -179,15 +135,12 @@ public enum RejectionReason {
     /** Returns the rejection for a snapshot that could not be processed. */
     public static RejectionReason ofSnapshot(Throwable cause) {
         if (cause instanceof RejectedException rejected) {
-            return rejected.rejection();
-        }
-        if (cause instanceof CustomResponse response) {
-            return response.uploadRejection();
+            return Objects.requireNonNullElse(rejected.rejection().reason(), OUTCOME_UNKNOWN);
         }
         if (cause instanceof NodeDetachedException) {
             return NODE_DETACHED;
         }
-        if (RejectionResponse.of(cause).filter(RejectionResponse::isOutOfSpace).isPresent()) {
+        if (Rejection.behind(cause).filter(Rejection::isOutOfSpace).isPresent()) {
             return INSUFFICIENT_STORAGE;
         }
         RejectionReason own = cause instanceof RejectedExecutionException ? SNAPSHOT_CLOSING : SNAPSHOT_NOT_PROCESSED;
@@ -212,9 +165,9 @@ public enum RejectionReason {
         if (cause instanceof RemovedMemberException) {
             return Optional.of(kind == RequestKind.STREAM ? REMOVED_MEMBER : POST_FROM_REMOVED_MEMBER);
         }
-        if (cause instanceof IncompatibleVersionException) {
+        if (FailureReason.INCOMPATIBLE.matches(cause)) {
             return Optional.of(INCOMPATIBLE_VERSION);
         }
-        return cause instanceof ClusterMismatchException ? Optional.of(CLUSTER_ID_MISMATCH) : Optional.empty();
+        return FailureReason.WRONG_MEMBER.matches(cause) ? Optional.of(CLUSTER_ID_MISMATCH) : Optional.empty();
     }
 }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.fixture.VirtualScheduler;
-import dev.rafthttp.internal.error.ClusterMismatchException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.testkit.LogLines;
 import java.time.Duration;
 import java.util.List;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.event.Level;
 
 class OutageLogTest {
-    private static final PeerUnreachableException REFUSED = new PeerUnreachableException("connection refused");
+    private static final PeerException REFUSED = PeerException.unreachable("connection refused");
 
     private final VirtualScheduler clock = new VirtualScheduler();
     private final OutageLog outages = new OutageLog(new MemberId(0xb), clock, Level.WARN, Duration.ofSeconds(1));
@@ -42,7 +42,7 @@ class OutageLogTest {
     @Test
     void shouldLogOneWarningAndOneRecovery() {
         failForTwoSeconds(REFUSED);
-        failForTwoSeconds(new PeerUnreachableException("timed out"));
+        failForTwoSeconds(PeerException.unreachable("timed out"));
         outages.reached();
         outages.reached();
 
@@ -90,7 +90,7 @@ class OutageLogTest {
         outages.expectShutdown(true);
         failForTwoSeconds(REFUSED);
 
-        failForTwoSeconds(new ClusterMismatchException("wrong cluster"));
+        failForTwoSeconds(new PeerException(FailureReason.WRONG_MEMBER, "wrong cluster"));
         failForTwoSeconds(REFUSED);
 
         assertThat(log.warnings()).containsExactly("wrong cluster; retrying");

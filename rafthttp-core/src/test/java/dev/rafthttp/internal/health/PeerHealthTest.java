@@ -11,12 +11,14 @@ import dev.rafthttp.fixture.RecordingListener;
 import dev.rafthttp.fixture.RecordingStats;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.fixture.VirtualScheduler;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.link.PeerEvents;
 import dev.rafthttp.internal.link.PendingEvents;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.RejectionResponse;
+import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerEvent.StreamEnd;
 import java.io.IOException;
@@ -114,16 +116,16 @@ class PeerHealthTest {
 
         clock.advance(Duration.ofMillis(4_999));
         assertThat(events.health()
-                        .snapshotRefusal(7)
+                        .snapshotRejection(7)
                         .filter(error -> error.getMessage().contains(text))
                         .isPresent())
                 .isEqualTo(isFull);
-        assertThat(events.health().snapshotRefusal(8)).isEmpty();
+        assertThat(events.health().snapshotRejection(8)).isEmpty();
         assertThat(events.health().outage()).isEmpty();
         assertThat(events.health().activeSince()).isPresent();
 
         clock.advance(Duration.ofMillis(1));
-        assertThat(events.health().snapshotRefusal(7)).isEmpty();
+        assertThat(events.health().snapshotRejection(7)).isEmpty();
     }
 
     @ParameterizedTest
@@ -133,14 +135,14 @@ class PeerHealthTest {
 
         events.emit(new InternalEvent.Posted(snapshot(8), acceptedBytes));
 
-        assertThat(events.health().snapshotRefusal(7).isPresent()).isEqualTo(isPaused);
+        assertThat(events.health().snapshotRejection(7).isPresent()).isEqualTo(isPaused);
     }
 
     @Test
     void shouldAllowOneAttemptInFiveSecondsWhenOnlySmallSnapshotsFit() {
         int attempts = 0;
         for (int tick = 0; tick < 200; tick++) {
-            if (events.health().snapshotRefusal(7).isEmpty()) {
+            if (events.health().snapshotRejection(7).isEmpty()) {
                 attempts++;
                 rejectSnapshot(7, 1 << 30, 507, "not enough space for the snapshot");
             }
@@ -156,10 +158,13 @@ class PeerHealthTest {
     }
 
     private void rejectSnapshot(long group, long dataBytes, int status, String text) {
-        var response = new RejectionResponse(
-                PeerFixture.CLUSTER, status, Map.of(Protocol.CLUSTER_ID, List.of("cafe")), text + "\n");
+        var response =
+                Rejection.parse(PeerFixture.CLUSTER, status, Map.of(Protocol.CLUSTER_ID, List.of("cafe")), text + "\n");
         PendingEvents pending = new PendingEvents(events);
-        pending.postRejected(snapshot(group), dataBytes, new PeerUnreachableException("rejected", response));
+        pending.postRejected(
+                snapshot(group),
+                dataBytes,
+                new PeerException(FailureReason.REJECTED, "rejected", new RejectedException(response)));
         pending.emit();
     }
 

@@ -10,7 +10,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.RecordingStats;
 import dev.rafthttp.fixture.TestMessages;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.link.PeerEvents;
 import dev.rafthttp.internal.link.PendingEvents;
@@ -29,13 +29,13 @@ class UnreachableReportsTest {
     }
 
     private void failDial() {
-        events.emit(new PeerEvent.DialFailed(StreamType.MESSAGE, new PeerUnreachableException("refused"), false));
+        events.emit(new PeerEvent.DialFailed(StreamType.MESSAGE, PeerException.unreachable("refused"), false));
     }
 
     @Test
     void shouldReportOnceWhenOnePostFails() {
         PendingEvents pending = new PendingEvents(events);
-        pending.postFailed(Envelope.of(TestMessages.heartbeat(1)), 0, false, new PeerUnreachableException("refused"));
+        pending.postFailed(Envelope.of(TestMessages.heartbeat(1)), 0, false, PeerException.unreachable("refused"));
         pending.emit();
         advance(Duration.ofSeconds(10));
 
@@ -44,7 +44,7 @@ class UnreachableReportsTest {
 
     @Test
     void shouldNotReportWhenDialIsCanceled() {
-        events.emit(new PeerEvent.DialFailed(StreamType.MESSAGE, new PeerUnreachableException("moved"), true));
+        events.emit(new PeerEvent.DialFailed(StreamType.MESSAGE, PeerException.unreachable("moved"), true));
 
         assertReports(0);
     }

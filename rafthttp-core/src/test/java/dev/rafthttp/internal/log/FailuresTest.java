@@ -3,7 +3,7 @@ package dev.rafthttp.internal.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.UnknownHostException;
@@ -33,7 +33,7 @@ class FailuresTest {
                 arguments(new NoSuchFileException("/a"), "/a: no such file or directory"),
                 arguments(new AccessDeniedException("/a"), "/a: permission denied"),
                 arguments(new FileSystemException("/a", null, "Read-only file system"), "/a: Read-only file system"),
-                arguments(new PeerUnreachableException("peer b is paused"), "peer b is paused"));
+                arguments(PeerException.unreachable("peer b is paused"), "peer b is paused"));
     }
 
     @ParameterizedTest

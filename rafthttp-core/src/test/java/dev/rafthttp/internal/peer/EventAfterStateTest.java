@@ -13,7 +13,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.fixture.ScriptedSink;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.peer.send.OutboundStream;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that a listener finds the state that an event announces. */
 class EventAfterStateTest {
-    private static final PeerUnreachableException CUT = new PeerUnreachableException("cut");
+    private static final PeerException CUT = PeerException.unreachable("cut");
 
     private final PeerFixture fixture = new PeerFixture();
     private final ScriptedPoster poster = new ScriptedPoster();

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedSink;
-import dev.rafthttp.internal.error.ClusterMismatchException;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.GracefulClose;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.peer.send.OutboundStream;
 import dev.rafthttp.testkit.LogLines;
 import java.time.Duration;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class OutageLoggingTest {
-    private static final PeerUnreachableException REFUSED = new PeerUnreachableException("connection refused");
+    private static final PeerException REFUSED = PeerException.unreachable("connection refused");
 
     @AutoClose
     private final LogLines log = LogLines.named("dev.rafthttp");
@@ -32,7 +32,7 @@ class OutageLoggingTest {
     }
 
     private void reset(List<OutboundStream> streams) {
-        streams.forEach(stream -> stream.close(new PeerUnreachableException("connection reset")));
+        streams.forEach(stream -> stream.close(PeerException.unreachable("connection reset")));
     }
 
     private void failDials(RaftTransportException cause) {
@@ -137,7 +137,7 @@ class OutageLoggingTest {
         closeInboundGracefully();
         failDialsFor(1);
 
-        failDials(new ClusterMismatchException("other cluster"));
+        failDials(new PeerException(FailureReason.WRONG_MEMBER, "other cluster"));
 
         assertThat(log.warnings()).containsExactly("other cluster; retrying");
     }

@@ -14,7 +14,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.MessageEncoder;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.StreamSink;
 import dev.rafthttp.internal.link.StreamSink.WriteCompletion;
 import dev.rafthttp.internal.peer.send.OutboundStream;
@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the peer's lifecycle, timeouts and status. */
 class PeerLifecycleTest {
-    private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
+    private static final PeerException RESET = PeerException.unreachable("connection reset");
 
     private final PeerHarness harness = new PeerHarness();
     private final ScriptedSink msgApp = new ScriptedSink();
@@ -270,7 +270,7 @@ class PeerLifecycleTest {
                 harness.poster);
 
         PeerParts.dialFailed(
-                two, StreamType.MESSAGE, PeerHarness.URL, new PeerUnreachableException("connection refused"), false);
+                two, StreamType.MESSAGE, PeerHarness.URL, PeerException.unreachable("connection refused"), false);
 
         assertThat(two.urls().pick()).isEqualTo(URI.create("http://other:2380"));
     }

@@ -16,7 +16,8 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedInbound;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.peer.receive.StreamOrigin;
 import dev.rafthttp.internal.peer.receive.StreamReceiver;
 import dev.rafthttp.internal.protocol.Incarnation;
@@ -342,7 +343,7 @@ class PeerReceiveTest {
         StreamReceiver older = harness.accept(StreamType.MESSAGE);
         harness.accept(StreamType.MESSAGE, cause -> closed.add("newer"));
 
-        older.close(new PeerUnreachableException("connection reset"));
+        older.close(PeerException.unreachable("connection reset"));
         assertThat(closed).isEmpty();
         harness.peer.close();
 
@@ -369,7 +370,7 @@ class PeerReceiveTest {
         harness.peer.close();
 
         assertThatThrownBy(() -> harness.accept(StreamType.MESSAGE, cause -> closed.add("closed")))
-                .isInstanceOf(PeerUnreachableException.class)
+                .matches(FailureReason.CANCELED::matches)
                 .hasMessage("peer 2 has been removed");
         assertThat(closed).as("stream must stay open for the error response").isEmpty();
     }

@@ -22,7 +22,7 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
 import dev.rafthttp.fixture.ScriptedSink;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.peer.send.OutboundStream;
 import dev.rafthttp.internal.protocol.StreamLimits;
 import dev.rafthttp.raftpb.Message;
@@ -265,7 +265,7 @@ class PeerSendTest {
                 harness.peer,
                 StreamType.MESSAGE,
                 PeerHarness.URL,
-                new PeerUnreachableException("connection refused"),
+                PeerException.unreachable("connection refused"),
                 false);
         harness.settle();
 
@@ -281,7 +281,7 @@ class PeerSendTest {
                 harness.peer,
                 StreamType.MESSAGE,
                 PeerHarness.URL,
-                new PeerUnreachableException("connection refused"),
+                PeerException.unreachable("connection refused"),
                 false);
         Instant dialFailedAt = harness.fixture.scheduler.now();
         assertThat(harness.status(Lane.MESSAGE).lastFailure())
@@ -291,7 +291,7 @@ class PeerSendTest {
         OutboundStream stream = harness.attach(StreamType.MESSAGE, message);
         harness.fixture.scheduler.advance(Duration.ofSeconds(1));
         Instant reset = harness.fixture.scheduler.now();
-        stream.close(new PeerUnreachableException("connection reset"));
+        stream.close(PeerException.unreachable("connection reset"));
         harness.settle();
         assertThat(harness.status(Lane.MESSAGE).lastFailure()).contains(new LaneFailure(reset, "connection reset"));
 
@@ -339,14 +339,14 @@ class PeerSendTest {
                 harness.peer,
                 StreamType.MESSAGE,
                 PeerHarness.URL,
-                new PeerUnreachableException("connection refused"),
+                PeerException.unreachable("connection refused"),
                 false);
         harness.settle();
         assertThat(harness.raft.unreachable()).hasSize(1);
 
         harness.fixture.scheduler.advance(Duration.ofSeconds(1));
         OutboundStream stream = harness.attach(StreamType.MESSAGE, message);
-        stream.close(new PeerUnreachableException("connection reset"));
+        stream.close(PeerException.unreachable("connection reset"));
         harness.settle();
         assertThat(harness.raft.unreachable()).hasSize(2);
 
@@ -355,7 +355,7 @@ class PeerSendTest {
                 harness.peer,
                 StreamType.MESSAGE,
                 PeerHarness.URL,
-                new PeerUnreachableException("connection refused"),
+                PeerException.unreachable("connection refused"),
                 false);
         harness.settle();
         assertThat(harness.raft.unreachable()).hasSize(2);
@@ -375,7 +375,7 @@ class PeerSendTest {
     @Test
     void shouldReportSnapshotFailureWhenRejected() {
         harness.send(snapshot(1));
-        harness.poster.outcome(0).rejected(new PeerUnreachableException("500"));
+        harness.poster.outcome(0).rejected(PeerException.unreachable("500"));
 
         assertSnapshots(SnapshotStatus.FAILURE);
     }
@@ -496,7 +496,7 @@ class PeerSendTest {
         etcd.send(heartbeat(1), heartbeat(2));
         etcd.peer.close();
 
-        etcd.poster.outcome(0).rejected(new PeerUnreachableException("500"));
+        etcd.poster.outcome(0).rejected(PeerException.unreachable("500"));
         etcd.poster.outcome(1).failed(new IOException("closed"));
         etcd.settle();
 

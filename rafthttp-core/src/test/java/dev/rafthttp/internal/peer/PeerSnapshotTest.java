@@ -17,8 +17,9 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestMessages;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.FrameTooLargeException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.protocol.Extensions;
 import dev.rafthttp.internal.snapshot.SnapshotLimits;
@@ -34,7 +35,7 @@ class PeerSnapshotTest {
     private static final SnapshotReport FINISH = new SnapshotReport(ID, SnapshotStatus.FINISH);
     private static final SnapshotReport FAILURE = new SnapshotReport(ID, SnapshotStatus.FAILURE);
     private static final Message SNAPSHOT = TestMessages.snapshot(7);
-    private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
+    private static final PeerException RESET = PeerException.unreachable("connection reset");
 
     private final PeerHarness harness = new PeerHarness(builder -> builder.maxMessageBytes(1 << 10), false);
 
@@ -81,7 +82,7 @@ class PeerSnapshotTest {
 
     @Test
     void shouldCountEveryOutcomeOnPipelineLane() {
-        PeerUnreachableException rejection = new PeerUnreachableException("disk full");
+        PeerException rejection = PeerException.unreachable("disk full");
         SnapshotDelivery delivered = SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, 0, 0);
         delivered.begun();
         delivered.begun();
@@ -139,7 +140,7 @@ class PeerSnapshotTest {
         harness.peer.close();
 
         assertThatThrownBy(() -> SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, 0, 0))
-                .isInstanceOf(PeerUnreachableException.class)
+                .matches(FailureReason.CANCELED::matches)
                 .hasMessage("cannot send snapshot to peer 2: it has been removed or closed");
 
         assertDropped(DropReason.CLOSED);
@@ -164,7 +165,7 @@ class PeerSnapshotTest {
         SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, SnapshotLimits.MAX_PER_GROUP - 1, 0);
 
         assertThatThrownBy(() -> SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, SnapshotLimits.MAX_PER_GROUP, 0))
-                .isInstanceOf(PeerUnreachableException.class)
+                .matches(FailureReason.CANNOT_SEND::matches)
                 .hasMessage("cannot send snapshot to peer 2: limit of 8 concurrent snapshots reached");
 
         assertDropped(DropReason.QUEUE_FULL);

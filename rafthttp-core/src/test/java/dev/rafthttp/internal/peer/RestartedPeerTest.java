@@ -9,7 +9,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedSink;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.peer.receive.StreamOrigin;
 import dev.rafthttp.internal.peer.send.OutboundStream;
 import dev.rafthttp.internal.protocol.Incarnation;
@@ -73,7 +73,7 @@ class RestartedPeerTest {
         harness.send(snapshot(1), snapshot(2), snapshot(3), snapshot(4));
 
         harness.peer.identity().incarnationAnnounced(incarnation("a.1"));
-        harness.poster.outcome(0).rejected(new PeerUnreachableException("outcome unknown"));
+        harness.poster.outcome(0).rejected(PeerException.unreachable("outcome unknown"));
         harness.settle();
 
         assertThat(harness.posted()).containsExactly("MsgSnap 1", "MsgSnap 2", "MsgSnap 3");

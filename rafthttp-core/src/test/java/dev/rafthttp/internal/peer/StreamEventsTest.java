@@ -10,7 +10,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedPoster;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.peer.receive.InboundStream;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the order of the calls to the relay hooks for an inbound stream. */
 class StreamEventsTest {
-    private static final PeerUnreachableException CUT = new PeerUnreachableException("cut");
+    private static final PeerException CUT = PeerException.unreachable("cut");
 
     private final PeerFixture fixture = new PeerFixture();
     private final List<String> events = new CopyOnWriteArrayList<>();

@@ -10,7 +10,7 @@ import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.GracefulClose;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.dial.Dialers;
@@ -154,7 +154,7 @@ final class Link implements PeerListener {
 
     void close() {
         peer.close();
-        dialers.close(new PeerUnreachableException("removed"));
+        dialers.close(PeerException.unreachable("removed"));
         snapshots.close();
     }
 

@@ -7,7 +7,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.GracefulClose;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.DialedStream;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerParts;
@@ -206,7 +206,7 @@ final class Network {
                             if (failure == null) {
                                 outcome.delivered();
                             } else {
-                                outcome.rejected(new PeerUnreachableException("rejected: " + failure));
+                                outcome.rejected(PeerException.unreachable("rejected: " + failure));
                             }
                         });
                     }),
@@ -374,7 +374,7 @@ final class Network {
                 sockets.add(far);
                 Peer sender = far.owner.peer(client.id);
                 if (sender == null) {
-                    far.close(new PeerUnreachableException("sender not found"));
+                    far.close(PeerException.unreachable("sender not found"));
                 } else {
                     sender.identity().requested(client.node.incarnation());
                     serve(far, sender);
@@ -383,7 +383,7 @@ final class Network {
             sockets.add(socket);
             socket.onClose(cause -> {
                 if (accepted == null) {
-                    listener.rejected(new PeerUnreachableException("not accepted: " + cause));
+                    listener.rejected(PeerException.unreachable("not accepted: " + cause));
                 } else {
                     boolean isReplaced = peer.dialect() == Dialect.ETCD && listener.hasSuccessor();
                     accepted.accept(isReplaced ? new GracefulClose() : cause);
@@ -400,7 +400,7 @@ final class Network {
         @Override
         public void dialTimedOut(long timeoutMillis) {
             if (!granted) {
-                close(new PeerUnreachableException("no response within " + timeoutMillis + " ms"));
+                close(PeerException.unreachable("no response within " + timeoutMillis + " ms"));
             }
         }
 
@@ -408,7 +408,7 @@ final class Network {
         public void close(Throwable cause) {
             if (connecting.remove(this)) {
                 retransmission.cancel();
-                client.host.execute(() -> listener.rejected(new PeerUnreachableException("not connected: " + cause)));
+                client.host.execute(() -> listener.rejected(PeerException.unreachable("not connected: " + cause)));
             } else if (socket != null) {
                 socket.close(cause);
             }
@@ -488,7 +488,7 @@ final class Network {
 
                 @Override
                 public void end() {
-                    attached.responseEnded(new PeerUnreachableException("the peer ended the stream"));
+                    attached.responseEnded(PeerException.unreachable("the peer ended the stream"));
                     near().close(new EOFException("the exchange is complete"));
                 }
             });
@@ -547,7 +547,7 @@ final class Network {
                     (server, respond) -> serve(server, respond, batch, outcome),
                     outcome::failed);
             Socket near = connect(client, peer.id(), far -> pass(far, exchange));
-            near.onClose(cause -> outcome.failed(new PeerUnreachableException("no response: " + cause)));
+            near.onClose(cause -> outcome.failed(PeerException.unreachable("no response: " + cause)));
             if (!near.isHealthy()) {
                 silencedPosts.add(near);
             }
@@ -576,7 +576,7 @@ final class Network {
                 @Override
                 public void reject(RejectionReason reason, String why) {
                     world.require(reason != RejectionReason.OFFSET_MISMATCH || why.contains("backpressure"), () -> why);
-                    send.accept(() -> outcome.rejected(new PeerUnreachableException(why)));
+                    send.accept(() -> outcome.rejected(PeerException.unreachable(why)));
                 }
             };
             Optional<Peer> from = Optional.ofNullable(server.peer(client.id));
@@ -673,7 +673,7 @@ final class Network {
                 receiver.begin();
                 opened(receiver::close);
                 near().resume();
-            } catch (PeerUnreachableException removed) {
+            } catch (PeerException removed) {
                 close(removed);
             }
         }

@@ -3,12 +3,14 @@ package dev.rafthttp.internal.simulation;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.peer.receive.RequestId;
 import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.protocol.RejectionResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
@@ -112,6 +114,9 @@ final class ReplayingProxy {
 
     private static Runnable error(Exchange exchange, int status, Map<String, List<String>> headers, String body) {
         return () -> exchange.inDoubt.accept(
-                new PeerUnreachableException(body, new RejectionResponse(new ClusterId(1), status, headers, body)));
+                new PeerException(
+                        FailureReason.REJECTED,
+                        body,
+                        new RejectedException(Rejection.parse(new ClusterId(1), status, headers, body))));
     }
 }

@@ -6,14 +6,14 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.fixture.TestSnapshots;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.error.FrameTooLargeException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.receive.RequestId;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.protocol.UploadResponse;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
-import dev.rafthttp.internal.snapshot.UploadResponse;
-import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import dev.rafthttp.internal.snapshot.receive.Uploads;
 import dev.rafthttp.internal.snapshot.send.BodyWriter;
 import dev.rafthttp.internal.snapshot.send.SnapshotClient;
@@ -75,7 +75,7 @@ final class SnapshotRequests implements SnapshotClient {
         Exchange(UploadRequest request, Outcome outcome) {
             this.outcome = outcome;
             near = network.connect(client, server, far -> open(far, request));
-            near.onClose(cause -> end(() -> outcome.failed(0, new PeerUnreachableException("no response: " + cause))));
+            near.onClose(cause -> end(() -> outcome.failed(0, PeerException.unreachable("no response: " + cause))));
             // Inject fewer faults into part requests, because they are far more frequent than other requests.
             if (isFault(request instanceof Part ? 40 : 6)) {
                 world.after(world.random.nextLong(5 * World.MILLIS), near::reset);
@@ -91,7 +91,7 @@ final class SnapshotRequests implements SnapshotClient {
 
         @Override
         public void cancel() {
-            end(() -> outcome.failed(0, new PeerUnreachableException("aborted")));
+            end(() -> outcome.failed(0, PeerException.unreachable("aborted")));
             near.close(new IOException("aborted"));
         }
 
@@ -162,9 +162,9 @@ final class SnapshotRequests implements SnapshotClient {
             Uploads uploads = member.uploads;
             Peer sender = member.peer(client.id);
             if (uploads == null) {
-                send.accept(() -> end(() -> outcome.unsupported(true, new PeerUnreachableException("404"))));
+                send.accept(() -> end(() -> outcome.unsupported(true, PeerException.unreachable("404"))));
             } else if (sender == null) {
-                respond(send, new Rejected(RejectionReason.SENDER_NOT_FOUND, "not a peer"));
+                respond(send, Rejection.explained(RejectionReason.SENDER_NOT_FOUND, "not a peer"));
             } else {
                 member.heldRequests++;
                 uploads.handle(sender, request, response -> {
@@ -178,13 +178,13 @@ final class SnapshotRequests implements SnapshotClient {
             world.require(!isResponded, () -> "duplicate response: " + response);
             isResponded = true;
             send.accept(() -> end(() -> {
-                if (response instanceof Rejected rejected) {
-                    RejectionReason reason = rejected.rejection();
+                if (response instanceof Rejection rejected) {
+                    RejectionReason reason = rejected.reason();
                     world.require(
                             reason != RejectionReason.INVALID_UPLOAD
                                     && (isCorrupted || reason != RejectionReason.CHECKSUM_MISMATCH),
                             () -> "sender caused an unexpected rejection: " + rejected);
-                    outcome.rejected(reason, new PeerUnreachableException(reason.text()));
+                    outcome.rejected(reason, PeerException.unreachable(reason.text()));
                 } else {
                     outcome.responded(response);
                 }
@@ -200,7 +200,7 @@ final class SnapshotRequests implements SnapshotClient {
             @Override
             public CompletionStage<Void> send() {
                 client.host.schedule(
-                        () -> end(new PeerUnreachableException("the single post has ended")),
+                        () -> end(PeerException.unreachable("the single post has ended")),
                         world.random.nextLong(200 * World.MILLIS));
                 return outcome;
             }

@@ -9,6 +9,7 @@ import dev.rafthttp.internal.protocol.Batch;
 import dev.rafthttp.internal.protocol.Batch.Position;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
@@ -118,7 +119,7 @@ final class BatchPost {
 
             @Override
             public void reject(RejectionReason rejection, String reason) {
-                ignoreIfCompleted(() -> rejections.reject(exchange, new RejectedException(rejection, reason)));
+                ignoreIfCompleted(() -> rejections.reject(exchange, Rejection.of(rejection, reason)));
             }
         };
     }

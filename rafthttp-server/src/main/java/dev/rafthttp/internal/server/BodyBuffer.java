@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.runtime.ContentReader;
 import dev.rafthttp.internal.runtime.MinDataRate;
@@ -48,11 +49,10 @@ final class BodyBuffer {
     /** Rejects a body whose declared or received length exceeds the limit. */
     static void checkLength(long bytes, int limit) throws RejectedException {
         if (bytes > limit) {
-            throw new RejectedException(
+            throw new RejectedException(Rejection.of(
                     RejectionReason.POST_TOO_LARGE,
                     "request body exceeds the limit of " + limit + " bytes (size: at least " + bytes + " bytes)",
-                    "the limit is " + limit + " bytes",
-                    null);
+                    "the limit is " + limit + " bytes"));
         }
     }
 

@@ -3,11 +3,12 @@ package dev.rafthttp.internal.server;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportConfig.TlsContext;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.http.ClientTrust;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
@@ -58,7 +59,7 @@ final class CertificateGuard {
             // Omit the expected names from the response, because on a relay they would reveal the next hops to the
             // client.
             throw new RejectedException(
-                    RejectionReason.CERTIFICATE_MISMATCH, reason.get(), "not valid for member " + id, null);
+                    Rejection.of(RejectionReason.CERTIFICATE_MISMATCH, reason.get(), "not valid for member " + id));
         }
     }
 
@@ -83,7 +84,7 @@ final class CertificateGuard {
             completed.thenRun(peer.identity()
                     .watchCertificate(() -> trust.rejectionReason(connection)
                             .or(() -> mismatch(peer.id(), peer.urls().urls(), chain))
-                            .ifPresent(reason -> close.accept(new PeerUnreachableException(reason)))));
+                            .ifPresent(reason -> close.accept(PeerException.canceled(reason)))));
         }
     }
 

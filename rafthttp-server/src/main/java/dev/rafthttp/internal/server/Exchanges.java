@@ -3,8 +3,7 @@ package dev.rafthttp.internal.server;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.http.AcceptedEndPoint;
 import dev.rafthttp.internal.http.ConnectionLimiter;
-import dev.rafthttp.internal.protocol.CustomResponse;
-import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -191,36 +190,21 @@ final class Exchanges {
     }
 
     /**
-     * Sends a rejection as one line of plain text, like Go's {@code http.Error}.
+     * Sends a rejection, or aborts the exchange if the rejection has no response.
      *
      * @param then run when the write succeeds or fails
      */
-    static void respond(AsyncContext exchange, RejectedException rejection, Runnable then) {
-        HttpServletResponse response = (HttpServletResponse) exchange.getResponse();
-        response.setStatus(rejection.rejection().status());
-        response.setContentType("text/plain;charset=utf-8");
-        response.setHeader("X-Content-Type-Options", "nosniff");
-        respond(exchange, rejection.body() + "\n", then);
-    }
-
-    /** Sends the application's response, and completes the exchange. */
-    static void respond(AsyncContext exchange, CustomResponse custom) {
-        if (custom.isAbort()) {
+    static void respond(AsyncContext exchange, Rejection rejection, Runnable then) {
+        if (rejection.isAbort()) {
             abort(exchange);
             return;
         }
-        try {
-            HttpServletResponse response = (HttpServletResponse) exchange.getResponse();
-            response.setStatus(custom.status());
-            custom.headers().forEach((name, values) -> {
-                response.setHeader(name, values.isEmpty() ? null : values.get(0));
-                values.stream().skip(1).forEach(value -> response.addHeader(name, value));
-            });
-            respond(exchange, custom.body(), () -> complete(exchange));
-        } catch (RuntimeException e) {
-            // Jetty has already ended the request. Abort so that the sender does not hang.
-            abort(exchange);
-            throw e;
-        }
+        HttpServletResponse response = (HttpServletResponse) exchange.getResponse();
+        response.setStatus(rejection.status());
+        rejection.headers().forEach((name, values) -> {
+            response.setHeader(name, values.isEmpty() ? null : values.get(0));
+            values.stream().skip(1).forEach(value -> response.addHeader(name, value));
+        });
+        respond(exchange, rejection.body(), then);
     }
 }

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServlet;
@@ -37,14 +38,14 @@ final class GetServlet extends HttpServlet {
             AsyncContext exchange = Exchanges.open(request);
             Exchanges.respond(
                     exchange,
-                    new RejectedException(RejectionReason.METHOD_NOT_ALLOWED, "allowed method: GET"),
+                    Rejection.of(RejectionReason.METHOD_NOT_ALLOWED, "allowed method: GET"),
                     () -> Exchanges.complete(exchange));
             return;
         }
         try {
             admission.admitQuery(request);
         } catch (RejectedException e) {
-            rejections.reject(Exchanges.open(request), e);
+            rejections.reject(Exchanges.open(request), e.rejection());
             return;
         }
         // Build the body before entering asynchronous mode, so that an Error can still produce a 503.

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.concurrent.Scheduler;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.http.ConnectionLimiter;
 import dev.rafthttp.internal.http.FairConnector;
 import jakarta.servlet.http.HttpServletRequest;
@@ -64,7 +64,7 @@ final class HostServer {
             }
             if (connector.isShutdown()
                     && requests.map(RequestCount::hasOnlyStreams).orElse(true)) {
-                close.accept(new PeerUnreachableException("the server is shutting down"));
+                close.accept(PeerException.canceled("the server is shutting down"));
             }
         };
         requests.ifPresent(count -> count.addStream(completed));

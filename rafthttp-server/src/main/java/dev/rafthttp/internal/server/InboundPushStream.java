@@ -2,7 +2,7 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.GracefulClose;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.peer.receive.AcknowledgementWriter;
@@ -99,7 +99,7 @@ final class InboundPushStream implements ContentReader.Sink {
         // Omit Jetty's verbose state dump from the message. The dump remains available in the cause.
         finish(
                 cause instanceof IOException
-                        ? new PeerUnreachableException("connection lost: " + Failures.brief(cause), cause)
+                        ? PeerException.unreachable("connection lost: " + Failures.brief(cause), cause)
                         : cause);
     }
 

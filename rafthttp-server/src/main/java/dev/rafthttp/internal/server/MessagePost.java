@@ -15,7 +15,6 @@ import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.protocol.CustomResponse;
 import dev.rafthttp.internal.protocol.Messages;
 import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
@@ -86,11 +85,11 @@ final class MessagePost implements ContentReader.Sink {
         return true;
     }
 
-    private void rejectEarly(RejectedException rejection) {
+    private void rejectEarly(RejectedException rejected) {
         body.takePieces();
         charge.close();
         CompletableFuture<Void> written = new CompletableFuture<>();
-        rejections.reject(exchange, rejection, () -> written.complete(null));
+        rejections.reject(exchange, rejected.rejection(), () -> written.complete(null));
         drain = Rejections.linger(
                 exchange, environment.scheduler(), () -> written.thenRun(() -> Exchanges.complete(exchange)));
     }
@@ -122,9 +121,6 @@ final class MessagePost implements ContentReader.Sink {
             delivery.whenComplete((done, failure) -> {
                 if (failure == null) {
                     respondAccepted();
-                } else if (Failures.cause(failure) instanceof CustomResponse response) {
-                    charge.close();
-                    Exchanges.respond(exchange, response);
                 } else {
                     reject(rejection(type, Failures.cause(failure)));
                 }
@@ -154,9 +150,9 @@ final class MessagePost implements ContentReader.Sink {
                 RejectionReason.POST_UNREADABLE, "failed to read body: " + Failures.brief(cause), cause));
     }
 
-    private void reject(RejectedException rejection) {
+    private void reject(RejectedException rejected) {
         charge.close();
-        rejections.reject(exchange, rejection);
+        rejections.reject(exchange, rejected.rejection());
     }
 
     private Message parse() throws RejectedException {
@@ -217,6 +213,9 @@ final class MessagePost implements ContentReader.Sink {
     }
 
     private static RejectedException rejection(String type, Throwable cause) {
+        if (cause instanceof RejectedException rejected && rejected.rejection().isRelayed()) {
+            return rejected;
+        }
         if (cause instanceof MemoryLimitException exceeded) {
             return outOfMemory(exceeded);
         }

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.error.GracefulClose;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.StreamSink;
 import dev.rafthttp.internal.link.StreamSink.WriteCompletion;
 import dev.rafthttp.internal.protocol.Incarnation;
@@ -85,7 +85,7 @@ final class OutboundPullStream implements StreamSink, Callback {
 
     private void write(boolean isLast, ByteBuffer buffer, WriteCompletion completion) {
         if (!state.compareAndSet(State.IDLE, State.WRITING)) {
-            completion.failed(new PeerUnreachableException("the stream has been closed"));
+            completion.failed(PeerException.canceled("the stream has been closed"));
             return;
         }
         write.set(completion);

@@ -2,10 +2,10 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.protocol.UploadResponse;
 import dev.rafthttp.internal.runtime.ContentReader;
-import dev.rafthttp.internal.snapshot.UploadResponse;
-import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.Queue;
@@ -44,7 +44,7 @@ final class PartReader implements ContentReader.Sink {
     private final AtomicInteger piecesInFlight = new AtomicInteger();
 
     /** The first rejection. Those of later pieces are only its consequence. */
-    private final AtomicReference<@Nullable Rejected> rejection = new AtomicReference<>();
+    private final AtomicReference<@Nullable Rejection> rejection = new AtomicReference<>();
 
     private int bufferBytes = SMALL_BYTES;
     private @Nullable ByteBuffer filling;
@@ -64,7 +64,7 @@ final class PartReader implements ContentReader.Sink {
         void respond(UploadResponse response);
 
         /** Responds without reading the rest of the body. */
-        void reject(Rejected rejected);
+        void reject(Rejection rejected);
 
         /** Ends a request whose connection has failed. */
         void abort();
@@ -112,7 +112,7 @@ final class PartReader implements ContentReader.Sink {
         try {
             charge.reserve(INPUT_BYTES + BUFFERS * SMALL_BYTES);
         } catch (MemoryLimitException e) {
-            rejection.set(new Rejected(RejectionReason.POST_OUT_OF_MEMORY, String.valueOf(e.getMessage())));
+            rejection.set(Rejection.explained(RejectionReason.POST_OUT_OF_MEMORY, String.valueOf(e.getMessage())));
             throw new StopReading();
         }
         ByteBuffer used = written.poll();
@@ -139,7 +139,7 @@ final class PartReader implements ContentReader.Sink {
         if (buffer != null) {
             piecesInFlight.incrementAndGet();
             store(false, response -> {
-                if (response instanceof Rejected rejected) {
+                if (response instanceof Rejection rejected) {
                     rejection.compareAndSet(null, rejected);
                 }
                 written.add(buffer);

@@ -41,7 +41,7 @@ final class PipelineServlet extends HttpServlet {
             Executor executor = post.sender().isPresent() ? readers : Exchanges.executor(request, readers);
             new ContentReader(Exchanges.body(request), executor, sink).start();
         } catch (RejectedException e) {
-            rejections.rejectPost(request, e);
+            rejections.rejectPost(request, e.rejection());
         }
     }
 }

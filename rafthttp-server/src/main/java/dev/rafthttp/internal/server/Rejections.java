@@ -3,17 +3,19 @@ package dev.rafthttp.internal.server;
 import static dev.rafthttp.internal.log.LogText.quoted;
 
 import dev.rafthttp.internal.concurrent.Scheduler;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.http.LingeringClose;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.runtime.ContentReader;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -40,7 +42,7 @@ final class Rejections {
     }
 
     /** Rejects a post and then discards its unread body. */
-    void rejectPost(HttpServletRequest request, RejectedException rejection) {
+    void rejectPost(HttpServletRequest request, Rejection rejection) {
         Content.Source body = Exchanges.body(request);
         Executor executor = Exchanges.executor(request, environment.executor());
         respond(request, rejection, drain -> new ContentReader(body, executor, drain).start());
@@ -50,13 +52,13 @@ final class Rejections {
      * Rejects a stream request and then discards its body. Unlike {@link #rejectPost}, this method throttles reads,
      * because a stream body never ends.
      */
-    void rejectStream(HttpServletRequest request, RejectedException rejection) {
+    void rejectStream(HttpServletRequest request, Rejection rejection) {
         Content.Source body = Exchanges.body(request);
         Executor executor = Exchanges.executor(request, environment.executor());
         respond(request, rejection, drain -> drain.readThrottled(body, executor, environment.scheduler()::schedule));
     }
 
-    private void respond(HttpServletRequest request, RejectedException rejection, Consumer<LingeringClose> read) {
+    private void respond(HttpServletRequest request, Rejection rejection, Consumer<LingeringClose> read) {
         AsyncContext exchange = Exchanges.open(request);
         if (request.getHeader("Expect") != null) {
             // The sender is waiting for 100 Continue and will not send a body.
@@ -70,9 +72,9 @@ final class Rejections {
     }
 
     /** Rejects a stream whose peer was removed or closed after the request was admitted. */
-    void rejectClosedPeer(AsyncContext exchange, PeerUnreachableException cause) {
+    void rejectClosedPeer(AsyncContext exchange, PeerException cause) {
         RejectionReason reason = registry.isRunning() ? RejectionReason.SENDER_NOT_FOUND : RejectionReason.NOT_RUNNING;
-        reject(exchange, new RejectedException(reason, cause.getMessage(), cause));
+        reject(exchange, Rejection.of(reason, cause.getMessage()));
     }
 
     /**
@@ -80,15 +82,15 @@ final class Rejections {
      * aborts the exchange so that the sender retries.
      */
     void rejectOrAbort(AsyncContext exchange, Throwable cause) {
-        if (cause instanceof RejectedException rejection) {
-            reject(exchange, rejection);
+        if (cause instanceof RejectedException rejected) {
+            reject(exchange, rejected.rejection());
         } else {
             Exchanges.abort(exchange);
         }
     }
 
     /** Sends a rejection and completes the exchange. */
-    void reject(AsyncContext exchange, RejectedException rejection) {
+    void reject(AsyncContext exchange, Rejection rejection) {
         try {
             reject(exchange, rejection, () -> Exchanges.complete(exchange));
         } catch (RuntimeException e) {
@@ -99,13 +101,19 @@ final class Rejections {
     }
 
     /**
-     * Sends a rejection asynchronously and logs it, subject to rate limiting.
+     * Sends a rejection asynchronously and logs it, subject to rate limiting, unless a relay has chosen it.
      *
      * @param then run when the write succeeds or fails
      */
-    void reject(AsyncContext exchange, RejectedException rejection, Runnable then) {
-        HttpServletRequest request = (HttpServletRequest) exchange.getRequest();
-        RejectionReason reason = rejection.rejection();
+    void reject(AsyncContext exchange, Rejection rejection, Runnable then) {
+        if (!rejection.isRelayed()) {
+            log((HttpServletRequest) exchange.getRequest(), rejection);
+        }
+        Exchanges.respond(exchange, rejection, then);
+    }
+
+    private void log(HttpServletRequest request, Rejection rejection) {
+        RejectionReason reason = Objects.requireNonNull(rejection.reason());
         log.forReason(reason)
                 .log(
                         logLevel(reason),
@@ -115,9 +123,8 @@ final class Rejections {
                         quoted(request.getHeader(Protocol.SERVER_FROM)),
                         request.getRemoteAddr(),
                         reason.status(),
-                        rejection.body(),
-                        rejection.getMessage());
-        Exchanges.respond(exchange, rejection, then);
+                        rejection.body().strip(),
+                        rejection.detail());
     }
 
     /** Returns DEBUG for the rejections that occur in a healthy cluster, and WARN for all others. */

@@ -16,6 +16,7 @@ import dev.rafthttp.internal.peer.receive.StreamOrigin;
 import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RemovalCheck;
 import dev.rafthttp.raftpb.Message;
@@ -253,12 +254,11 @@ final class Senders {
         if (existing.isPresent()) {
             // Omit the port numbers from the response. They change with every connection, so the sender would log each
             // response as a new error.
-            throw new RejectedException(
+            throw new RejectedException(Rejection.of(
                     RejectionReason.DUPLICATE_MEMBER,
                     "two processes claim to be member " + peer.id() + ", connecting from " + existing.get() + " and "
                             + origin,
-                    "at " + existing.get().host() + " and " + origin.host(),
-                    null);
+                    "at " + existing.get().host() + " and " + origin.host()));
         }
     }
 

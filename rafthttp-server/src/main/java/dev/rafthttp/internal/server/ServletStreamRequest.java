@@ -2,7 +2,7 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.Direction;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.node.LocalNode.Attachment;
 import dev.rafthttp.internal.node.RelayHooks.StreamRequest;
@@ -11,10 +11,10 @@ import dev.rafthttp.internal.peer.receive.BatchReceiver;
 import dev.rafthttp.internal.peer.receive.RequestId;
 import dev.rafthttp.internal.peer.receive.StreamReceiver;
 import dev.rafthttp.internal.protocol.Batch;
-import dev.rafthttp.internal.protocol.CustomResponse;
 import dev.rafthttp.internal.protocol.Extensions;
 import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.StreamLimits;
 import dev.rafthttp.internal.server.AdmittedStream.NewStream;
 import jakarta.servlet.AsyncContext;
@@ -110,7 +110,7 @@ final class ServletStreamRequest implements StreamRequest {
                             environment.config().timers().streamTimeout(),
                             RequestId.of(core.getHeaders()::get),
                             extensions);
-        } catch (PeerUnreachableException removed) {
+        } catch (PeerException removed) {
             rejections.rejectClosedPeer(exchange, removed);
             return;
         }
@@ -144,7 +144,7 @@ final class ServletStreamRequest implements StreamRequest {
             stream.receive(
                     new Batch(0, Batch.Position.FIRST, ByteBuffer.allocate(0)),
                     BatchPost.responder(rejections, exchange));
-        } catch (PeerUnreachableException removed) {
+        } catch (PeerException removed) {
             rejections.rejectClosedPeer(exchange, removed);
         }
     }
@@ -175,9 +175,9 @@ final class ServletStreamRequest implements StreamRequest {
     }
 
     @Override
-    public void reject(CustomResponse response) {
+    public void reject(Rejection rejection) {
         if (responded.compareAndSet(false, true)) {
-            Exchanges.respond(exchange, response);
+            rejections.reject(exchange, rejection);
         }
     }
 

@@ -7,6 +7,7 @@ import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.protocol.Messages;
 import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.runtime.MinDataRate;
 import dev.rafthttp.raftpb.Message;
@@ -59,7 +60,7 @@ final class SnapshotBody extends InputStream {
     }
 
     private static RejectedException invalidMessage(String detail, String reason, Exception cause) {
-        return new RejectedException(RejectionReason.SNAPSHOT_NO_MESSAGE, detail, reason, cause);
+        return new RejectedException(Rejection.of(RejectionReason.SNAPSHOT_NO_MESSAGE, detail, reason), cause);
     }
 
     /** Grows the array as bytes arrive instead of trusting the declared length. */

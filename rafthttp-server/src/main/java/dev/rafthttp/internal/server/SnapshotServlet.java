@@ -6,14 +6,16 @@ import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.concurrent.FatalErrors;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.http.ConnectionWatch;
 import dev.rafthttp.internal.http.UnauthenticatedExecutor;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.protocol.CustomResponse;
 import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.runtime.MinDataRate;
 import dev.rafthttp.internal.server.connector.SnapshotSlots;
@@ -83,17 +85,13 @@ final class SnapshotServlet extends HttpServlet {
                 respond(exchange, failure);
             });
         } catch (RejectedException e) {
-            rejections.rejectPost(request, e);
-        } catch (CustomResponse e) {
-            Exchanges.respond(Exchanges.open(request), e);
+            rejections.rejectPost(request, e.rejection());
         }
     }
 
     private void respond(AsyncContext exchange, @Nullable Throwable failure) {
         if (failure == null) {
             Exchanges.respond(exchange, HttpServletResponse.SC_NO_CONTENT);
-        } else if (Failures.cause(failure) instanceof CustomResponse response) {
-            Exchanges.respond(exchange, response);
         } else {
             rejections.reject(exchange, rejectionFor(Failures.cause(failure)));
         }
@@ -147,11 +145,13 @@ final class SnapshotServlet extends HttpServlet {
         if (uploads.isEmpty()) {
             throw notSaved(new IOException("no snapshot receiver is configured"));
         }
-        Optional.ofNullable(post.attachment().node())
-                .ifPresent(node -> node.snapshotRefusal(peer.id()).ifPresent(refusal -> {
-                    node.snapshotAborted(snapshot, refusal);
-                    throw CustomResponse.abort(refusal);
-                }));
+        RaftNode node = post.attachment().node();
+        PeerException error =
+                node == null ? null : node.snapshotRejection(peer.id()).orElse(null);
+        if (node != null && error != null) {
+            node.snapshotAborted(snapshot, error);
+            throw new RejectedException(Rejection.abort(error), error);
+        }
         SnapshotMeter meter = begin(message, peer);
         CompletionStage<Void> delivery;
         try {
@@ -220,23 +220,26 @@ final class SnapshotServlet extends HttpServlet {
 
     private static RejectedException notSaved(Throwable cause) {
         return new RejectedException(
-                RejectionReason.SNAPSHOT_NOT_SAVED,
-                "failed to store snapshot data: " + Failures.brief(cause),
-                String.valueOf(cause.getMessage()),
+                Rejection.of(
+                        RejectionReason.SNAPSHOT_NOT_SAVED,
+                        "failed to store snapshot data: " + Failures.brief(cause),
+                        String.valueOf(cause.getMessage())),
                 cause);
     }
 
-    private static RejectedException rejectionFor(Throwable cause) {
+    private static Rejection rejectionFor(Throwable cause) {
         String message = String.valueOf(cause.getMessage());
-        if (cause instanceof RejectedException) {
-            return notSaved(cause);
+        if (cause instanceof RejectedException rejected) {
+            return rejected.rejection().isRelayed()
+                    ? rejected.rejection()
+                    : notSaved(cause).rejection();
         }
         RejectionReason reason = RejectionReason.ofSnapshot(cause);
         return switch (reason) {
             case SNAPSHOT_NOT_PROCESSED ->
-                new RejectedException(reason, "failed to process snapshot: " + Failures.brief(cause), message, cause);
-            case SNAPSHOT_CLOSING -> new RejectedException(reason, "Raft is closing: " + message, cause);
-            default -> new RejectedException(reason, message, cause);
+                Rejection.of(reason, "failed to process snapshot: " + Failures.brief(cause), message);
+            case SNAPSHOT_CLOSING -> Rejection.of(reason, "Raft is closing: " + message);
+            default -> Rejection.of(reason, message);
         };
     }
 }

@@ -7,10 +7,10 @@ import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.node.RelayHooks.StreamRequest;
 import dev.rafthttp.internal.protocol.Batch;
-import dev.rafthttp.internal.protocol.CustomResponse;
 import dev.rafthttp.internal.protocol.Extensions;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.server.AdmittedStream.NewStream;
 import dev.rafthttp.internal.server.AdmittedStream.NextBatch;
 import jakarta.servlet.http.HttpServlet;
@@ -73,7 +73,7 @@ final class StreamServlet extends HttpServlet {
                 receive(batch, request, response);
             }
         } catch (RejectedException e) {
-            rejections.rejectStream(request, e);
+            rejections.rejectStream(request, e.rejection());
         }
     }
 
@@ -107,7 +107,7 @@ final class StreamServlet extends HttpServlet {
                     stream.type().label(),
                     stream.peer().id(),
                     e);
-            pending.reject(CustomResponse.abort(e));
+            pending.reject(Rejection.abort(e));
         }
     }
 

@@ -4,16 +4,16 @@ import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.protocol.UploadResponse;
+import dev.rafthttp.internal.protocol.UploadResponse.Accepted;
+import dev.rafthttp.internal.protocol.UploadResponse.Status;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
-import dev.rafthttp.internal.snapshot.UploadResponse;
-import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
-import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
-import dev.rafthttp.internal.snapshot.UploadResponse.Status;
 import dev.rafthttp.internal.snapshot.receive.Uploads;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServlet;
@@ -49,7 +49,7 @@ final class UploadServlet extends HttpServlet {
             AdmittedUpload upload = admission.admitUpload(request, response, configured.isPresent());
             handle(configured.orElseThrow(), upload, request);
         } catch (RejectedException e) {
-            rejections.rejectPost(request, e);
+            rejections.rejectPost(request, e.rejection());
         }
     }
 
@@ -57,7 +57,7 @@ final class UploadServlet extends HttpServlet {
         Peer sender = upload.sender();
         String id = upload.id();
         if (!id.isEmpty() && !uploads.knows(sender, id)) {
-            throw rejectionOf(Uploads.unknown());
+            throw new RejectedException(Uploads.unknown());
         }
         UploadHeaders headers = new UploadHeaders(request::getHeader);
         UploadRequest parsed;
@@ -85,14 +85,10 @@ final class UploadServlet extends HttpServlet {
                         cause -> rejections.rejectOrAbort(exchange, cause));
     }
 
-    private static RejectedException rejectionOf(Rejected rejected) {
-        return RejectedException.explained(rejected.rejection(), rejected.reason());
-    }
-
     private void respond(AsyncContext exchange, UploadResponse result) {
         try {
-            if (result instanceof Rejected rejected) {
-                rejections.reject(exchange, rejectionOf(rejected));
+            if (result instanceof Rejection rejected) {
+                rejections.reject(exchange, rejected);
                 return;
             }
             HttpServletResponse response = (HttpServletResponse) exchange.getResponse();
@@ -132,8 +128,8 @@ final class UploadServlet extends HttpServlet {
             }
 
             @Override
-            public void reject(Rejected rejected) {
-                rejections.rejectPost((HttpServletRequest) exchange.getRequest(), rejectionOf(rejected));
+            public void reject(Rejection rejected) {
+                rejections.rejectPost((HttpServletRequest) exchange.getRequest(), rejected);
             }
 
             @Override

@@ -3,10 +3,10 @@ package dev.rafthttp.internal.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.snapshot.UploadResponse;
-import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
-import dev.rafthttp.internal.snapshot.UploadResponse.Status;
+import dev.rafthttp.internal.protocol.UploadResponse;
+import dev.rafthttp.internal.protocol.UploadResponse.Status;
 import dev.rafthttp.testkit.ManualExecutor;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests how a part is cut into pieces, with a disk that writes only when the test says so. */
 class PartReaderTest implements PartReader.Part {
     private static final int RECORD_BYTES = 16 << 10;
-    private static final Rejected DAMAGED = new Rejected(RejectionReason.CHECKSUM_MISMATCH, "damaged");
+    private static final Rejection DAMAGED = Rejection.explained(RejectionReason.CHECKSUM_MISMATCH, "damaged");
 
     private final MemoryBudget budget = new MemoryBudget(16 << 20);
     private final ManualExecutor executor = new ManualExecutor();
@@ -58,7 +58,7 @@ class PartReaderTest implements PartReader.Part {
     }
 
     @Override
-    public void reject(Rejected rejected) {
+    public void reject(Rejection rejected) {
         outcomes.add(rejected);
     }
 
@@ -124,7 +124,7 @@ class PartReaderTest implements PartReader.Part {
         start();
 
         write(DAMAGED);
-        write(new Rejected(RejectionReason.OFFSET_MISMATCH, "follows the damage"));
+        write(Rejection.explained(RejectionReason.OFFSET_MISMATCH, "follows the damage"));
 
         assertThat(outcomes).containsExactly(DAMAGED);
     }

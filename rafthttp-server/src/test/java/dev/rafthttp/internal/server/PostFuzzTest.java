@@ -126,7 +126,7 @@ public class PostFuzzTest {
                 Admission.checkNotEncoded(request);
                 post(sender);
             } catch (RejectedException rejection) {
-                assertThat(rejection.body()).doesNotContain("\n");
+                assertThat(rejection.rejection().body()).endsWith("\n").containsOnlyOnce("\n");
                 assertThat(PROCESSED).isEmpty();
                 return;
             }
@@ -147,7 +147,7 @@ public class PostFuzzTest {
                 assertThat(SENDERS.ofStream(headers.get("X-Server-From"), Dialect.PUSH, request))
                         .isSameAs(KNOWN);
             } catch (RejectedException rejection) {
-                assertThat(rejection.body()).doesNotContain("\n");
+                assertThat(rejection.rejection().body()).endsWith("\n").containsOnlyOnce("\n");
             }
         }
 

@@ -53,7 +53,7 @@ public class SnapshotBodyFuzzTest {
             assertThat(message).isEqualTo(Message.parseFrom(Arrays.copyOfRange(input, Long.BYTES, end)));
             assertThat(body.readAllBytes()).isEqualTo(Arrays.copyOfRange(input, end, input.length));
         } catch (RejectedException rejection) {
-            assertThat(rejection.rejection())
+            assertThat(rejection.rejection().reason())
                     .isIn(RejectionReason.SNAPSHOT_NO_MESSAGE, RejectionReason.SNAPSHOT_OUT_OF_MEMORY);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -14,8 +14,8 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.fixture.TestReceiver;
-import dev.rafthttp.internal.error.ClusterMismatchException;
-import dev.rafthttp.internal.error.IncompatibleVersionException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.DialingPeer.Request;
@@ -329,7 +329,7 @@ class SnapshotServletTest {
                         "next hop reports cluster mismatch",
                         post(),
                         receiving((message, snapshotData) -> {
-                            throw new ClusterMismatchException("another");
+                            throw new PeerException(FailureReason.WRONG_MEMBER, "another");
                         }),
                         412,
                         "cluster ID mismatch"),
@@ -337,7 +337,7 @@ class SnapshotServletTest {
                         "next hop reports incompatible version",
                         post(),
                         receiving((message, snapshotData) -> {
-                            throw new IncompatibleVersionException("old");
+                            throw new PeerException(FailureReason.INCOMPATIBLE, "old");
                         }),
                         412,
                         "incompatible version"));

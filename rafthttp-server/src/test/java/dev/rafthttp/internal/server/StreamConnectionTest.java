@@ -2,7 +2,7 @@ package dev.rafthttp.internal.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the ordering of close, release and complete. */
 class StreamConnectionTest {
-    private static final Throwable CAUSE = new PeerUnreachableException("no byte");
+    private static final Throwable CAUSE = PeerException.unreachable("no byte");
 
     private final List<String> events = new ArrayList<>();
     private final ReceivingMember member = new ReceivingMember();

@@ -10,11 +10,11 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.node.RelayHooks.StreamRequest;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.protocol.CustomResponse;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.server.DialingPeer.Request;
 import dev.rafthttp.internal.server.DialingPeer.Response;
 import dev.rafthttp.spi.PeerEvent;
@@ -114,9 +114,9 @@ class StreamServletRelayTest {
     }
 
     @Test
-    void shouldSendCustomResponseWhenRelayRejects() throws Exception {
+    void shouldSendRelayedResponseWhenRelayRejects() throws Exception {
         try (DialingPeer reader = requestStream(StreamType.MESSAGE)) {
-            hooks.next().reject(new CustomResponse(410, Map.of("X-Why", List.of("test")), "gone\n", new Exception()));
+            hooks.next().reject(Rejection.relayed(410, Map.of("X-Why", List.of("test")), "gone\n", new Exception()));
 
             Response response = reader.readResponse();
             assertThat(response.status()).isEqualTo(410);
@@ -145,7 +145,7 @@ class StreamServletRelayTest {
         try (DialingPeer reader = requestStream(StreamType.MESSAGE)) {
             RelayHooks.StreamRequest request = hooks.next();
             request.accept();
-            request.reject(CustomResponse.abort(new PeerUnreachableException("too late")));
+            request.reject(Rejection.abort(PeerException.unreachable("too late")));
             request.accept();
 
             assertThat(reader.readHeaders().status()).isEqualTo(200);
@@ -165,7 +165,7 @@ class StreamServletRelayTest {
                         .closeStream(
                                 StreamType.MESSAGE,
                                 Direction.OUTBOUND,
-                                new PeerUnreachableException("the other half is gone"));
+                                PeerException.unreachable("the other half is gone"));
             }
 
             assertThat(reader.isAborted()).isTrue();

@@ -13,8 +13,8 @@ import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.concurrent.SystemScheduler;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.relay.proxy.RelayMember;
@@ -190,17 +190,16 @@ public final class MemberListClient implements AutoCloseable {
         ClusterId cluster = topology.cluster();
         return requestStream(witness, cluster, member, !topology.isLocal(witness.id()))
                 .handle((response, failure) -> failure == null
-                        && classify(cluster, response).meaning(RejectionReason.RequestKind.STREAM)
-                                == RejectionReason.Meaning.REMOVED);
+                        && classify(cluster, response).meansRemoved(RejectionReason.RequestKind.STREAM));
     }
 
-    private static RejectionResponse classify(ClusterId cluster, BufferedResponse response) {
+    private static Rejection classify(ClusterId cluster, BufferedResponse response) {
         Map<String, List<String>> headers = response.headers().stream()
                 .collect(Collectors.groupingBy(
                         HttpField::getName,
                         LinkedHashMap::new,
                         Collectors.mapping(HttpField::getValue, Collectors.toList())));
-        return new RejectionResponse(cluster, response.status(), headers, "");
+        return Rejection.parse(cluster, response.status(), headers, "");
     }
 
     /** Requests a stream on behalf of a member. The request has no valid recipient, so it is always rejected. */

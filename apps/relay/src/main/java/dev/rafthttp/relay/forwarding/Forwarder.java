@@ -2,10 +2,11 @@ package dev.rafthttp.relay.forwarding;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.client.connector.ClientTls;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.relay.threads.RelayThreads;
@@ -126,9 +127,9 @@ public final class Forwarder extends ProxyHandler.Reverse {
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) {
-        Optional<Route.Rejection> rejection = paths.routeOf(request).rejection().or(() -> checkLength(request));
+        Optional<Rejection> rejection = paths.routeOf(request).rejection().or(() -> checkLength(request));
         if (rejection.isPresent()) {
-            rejection.get().send(request, response, callback, member, rejections);
+            Route.reject(rejection.get(), request, response, callback, member, rejections);
             return true;
         }
         if (request.getLength() <= 0) {
@@ -155,7 +156,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
         }
     }
 
-    private static Optional<Route.Rejection> checkLength(Request request) {
+    private static Optional<Rejection> checkLength(Request request) {
         boolean isChunked = request.getHeaders().contains(HttpHeader.TRANSFER_ENCODING);
         if (!isChunked && request.getLength() <= MAX_BODY_BYTES) {
             return Optional.empty();
@@ -163,7 +164,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
         String reason = isChunked
                 ? "Content-Length is required"
                 : "body of " + request.getLength() + " bytes exceeds the limit of " + MAX_BODY_BYTES + " bytes";
-        return Optional.of(new Route.Rejection(RejectionReason.POST_TOO_LARGE, reason, Optional.empty()));
+        return Optional.of(Rejection.of(RejectionReason.POST_TOO_LARGE, reason));
     }
 
     /** A request with a buffered body, which isolates Jetty's client from the inbound connection. */
@@ -237,7 +238,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
      */
     public void abortAll() {
         for (org.eclipse.jetty.client.Request proxyRequest : inFlight.all()) {
-            var ignored = proxyRequest.abort(new PeerUnreachableException("member " + member + " has moved"));
+            var ignored = proxyRequest.abort(PeerException.canceled("member " + member + " has moved"));
         }
     }
 

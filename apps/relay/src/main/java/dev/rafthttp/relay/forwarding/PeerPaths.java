@@ -2,6 +2,7 @@ package dev.rafthttp.relay.forwarding;
 
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import java.util.List;
 import java.util.Objects;
@@ -130,13 +131,10 @@ public final class PeerPaths {
                             + " is not an etcd peer endpoint and is not listed in --forward-paths");
         }
         String allowed = known.get().method;
-        return new Route(
-                Route.Kind.REJECTED,
-                "",
-                Optional.of(new Route.Rejection(
+        return Route.rejected(Rejection.of(
                         RejectionReason.METHOD_NOT_ALLOWED,
-                        "method " + LogText.quoted(method) + " is not allowed; use " + allowed,
-                        Optional.of(allowed))));
+                        "method " + LogText.quoted(method) + " is not allowed; use " + allowed)
+                .withHeader("Allow", allowed));
     }
 
     private static boolean isCanonical(String path) {

@@ -3,9 +3,9 @@ package dev.rafthttp.relay.forwarding;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.http.Rejections;
 import dev.rafthttp.internal.log.RateLimitedLogger;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import java.util.Optional;
-import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -43,35 +43,34 @@ public record Route(Kind kind, String target, Optional<Rejection> rejection) {
         }
     }
 
-    /**
-     * The relay's response to a rejected request.
-     *
-     * @param reason the cause to log
-     * @param allow the value of the {@code Allow} header, if the method was rejected
-     */
-    public record Rejection(RejectionReason kind, String reason, Optional<String> allow) {
-        /**
-         * Logs the rejection, and responds in the format of Go's {@code http.Error}, as etcd does.
-         *
-         * @param member the member to which the request was addressed
-         */
-        public void send(
-                Request request, Response response, Callback callback, MemberId member, RateLimitedLogger log) {
-            log.warn(
-                    "rejected a request from {} to member {}: {} ({})",
-                    Request.getRemoteAddr(request),
-                    member,
-                    kind.text(),
-                    reason);
-            response.setStatus(kind.status());
-            allow.ifPresent(method -> response.getHeaders().put(HttpHeader.ALLOW, method));
-            response.getHeaders().put(HttpHeader.CONTENT_TYPE, "text/plain;charset=utf-8");
-            response.getHeaders().put("X-Content-Type-Options", "nosniff");
-            Content.Sink.write(response, true, kind.text() + "\n", Rejections.lingering(request, response, callback));
-        }
+    static Route rejected(RejectionReason reason, String detail) {
+        return rejected(Rejection.of(reason, detail));
     }
 
-    static Route rejected(RejectionReason kind, String reason) {
-        return new Route(Kind.REJECTED, "", Optional.of(new Rejection(kind, reason, Optional.empty())));
+    static Route rejected(Rejection rejection) {
+        return new Route(Kind.REJECTED, "", Optional.of(rejection));
+    }
+
+    /**
+     * Logs and sends the relay's own rejection of a request.
+     *
+     * @param member the member to which the request was addressed
+     */
+    public static void reject(
+            Rejection rejection,
+            Request request,
+            Response response,
+            Callback callback,
+            MemberId member,
+            RateLimitedLogger log) {
+        log.warn(
+                "rejected a request from {} to member {}: {} ({})",
+                Request.getRemoteAddr(request),
+                member,
+                rejection.body().strip(),
+                rejection.detail());
+        response.setStatus(rejection.status());
+        rejection.headers().forEach(response.getHeaders()::put);
+        Content.Sink.write(response, true, rejection.body(), Rejections.lingering(request, response, callback));
     }
 }

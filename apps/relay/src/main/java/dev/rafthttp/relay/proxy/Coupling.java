@@ -5,7 +5,7 @@ import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.error.GracefulClose;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.node.RelayHooks.StreamRequest;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -110,7 +110,7 @@ final class Coupling {
 
     void onSinkRequested(StreamRequest request) {
         post(() -> {
-            reject(new PeerUnreachableException("replaced by a newer request for the same stream"));
+            reject(PeerException.canceled("replaced by a newer request for the same stream"));
             if (status == Status.REMOVED) {
                 request.reject(ErrorResponses.forStream(removed()));
             } else if (sink == Sink.REOPENING) {
@@ -118,8 +118,7 @@ final class Coupling {
             } else {
                 reader = request;
                 if (hasSource()) {
-                    closeBoth(new PeerUnreachableException(
-                            "stream " + link + " closed: the reader requested a new stream"));
+                    closeBoth(PeerException.canceled("stream " + link + " closed: the reader requested a new stream"));
                 }
             }
         });
@@ -155,8 +154,7 @@ final class Coupling {
                 offer.reject(ErrorResponses.forStream(rejection));
                 if (source != Source.CLOSED) {
                     // The other relay detected the failure of the previous stream before this relay did.
-                    closeBoth(new PeerUnreachableException(
-                            "stream " + link + " closed: the writer offered a new stream"));
+                    closeBoth(PeerException.canceled("stream " + link + " closed: the writer offered a new stream"));
                 }
             }
         });
@@ -175,7 +173,7 @@ final class Coupling {
                 // The previous source failed while it was being replaced, and its close event has not arrived yet.
                 closeBoth(notReopened());
             } else {
-                closeSource(new PeerUnreachableException("no reader is waiting for " + link));
+                closeSource(PeerException.canceled("no reader is waiting for " + link));
             }
         });
     }
@@ -274,7 +272,7 @@ final class Coupling {
     private void closeIfHalfOpen() {
         mailbox.assertCurrent();
         if (isHalfOpen()) {
-            closeBoth(new PeerUnreachableException("timed out waiting for stream " + link + " to open"));
+            closeBoth(PeerException.unreachable("timed out waiting for stream " + link + " to open"));
         }
     }
 
@@ -283,7 +281,7 @@ final class Coupling {
         if (hasSource() || source == Source.OPENING) {
             detach(cause);
             // Include the writer's ID in the exception, because the sink's log messages mention only the reader.
-            closeSink(new PeerUnreachableException(
+            closeSink(PeerException.unreachable(
                     "stream from member " + link.from() + " closed: " + cause.getMessage(), cause));
         }
         source = Source.CLOSED;
@@ -330,11 +328,11 @@ final class Coupling {
         return cause instanceof GracefulClose ? notReopened() : cause;
     }
 
-    private PeerUnreachableException notReopened() {
-        return new PeerUnreachableException("failed to reopen stream " + link);
+    private PeerException notReopened() {
+        return PeerException.unreachable("failed to reopen stream " + link);
     }
 
-    private PeerUnreachableException removed() {
-        return new PeerUnreachableException("link " + link + " closed: one of its members has been removed");
+    private PeerException removed() {
+        return PeerException.canceled("link " + link + " closed: one of its members has been removed");
     }
 }

@@ -7,12 +7,12 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.concurrent.Scheduler;
-import dev.rafthttp.internal.error.ClusterMismatchException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.node.RelayHooks;
-import dev.rafthttp.internal.protocol.RejectionResponse;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.tls.CertificateCheck;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
@@ -180,7 +180,8 @@ final class Couplings {
     /** Dials from a member's proxy, or calls {@code notDialed} if either member has been removed. */
     private void dial(MemberId proxied, MemberId peer, StreamType type, Consumer<RaftTransportException> notDialed) {
         if (!proxies.apply(proxied).map(proxy -> proxy.dial(peer, type)).orElse(false)) {
-            notDialed.accept(new PeerUnreachableException("no route from member " + proxied + " to member " + peer));
+            notDialed.accept(new PeerException(
+                    FailureReason.CANNOT_SEND, "no route from member " + proxied + " to member " + peer));
         }
     }
 
@@ -205,7 +206,7 @@ final class Couplings {
      * stream request.
      */
     private void onVersionChanged(MemberId member) {
-        Throwable cause = new PeerUnreachableException("version of member " + member + " changed");
+        Throwable cause = PeerException.canceled("version of member " + member + " changed");
         dialers.keySet().stream()
                 .filter(link -> link.from().equals(member))
                 .forEach(link -> withCoupling(link, coupling -> coupling.closeIdleSink(cause)));
@@ -265,14 +266,15 @@ final class Couplings {
         @Override
         public boolean intercept(MemberId peer, StreamType type, Direction direction, StreamRequest request) {
             if (topology.isDialed(peer, direction)) {
-                request.reject(ErrorResponses.forStream(new PeerUnreachableException(
+                request.reject(ErrorResponses.forStream(new PeerException(
+                        FailureReason.REJECTED,
                         "cannot accept stream from member " + peer + ": the request uses the wrong dialect")));
             } else if (direction == Direction.OUTBOUND) {
                 getOrCreate(outbound(peer, type)).onSinkRequested(request);
             } else {
                 Link link = inbound(peer, type);
                 RaftTransportException rejection = removals.takeNotice(link)
-                        .orElseGet(() -> new PeerUnreachableException("no reader is waiting for " + link));
+                        .orElseGet(() -> PeerException.canceled("no reader is waiting for " + link));
                 getOrCreate(link).onSourceOffered(request, rejection);
             }
             return true;
@@ -314,7 +316,7 @@ final class Couplings {
                         onSinkClosed(outbound(peer, stream.type()), stream.cause());
                     }
                 } else if (event instanceof PeerEvent.DialFailed dial) {
-                    if (!dial.canceled() && RejectionResponse.of(dial.cause()).isEmpty()) {
+                    if (!dial.canceled() && Rejection.behind(dial.cause()).isEmpty()) {
                         onNoResponse(peer);
                     }
                     dialFailed(dial.type(), dial.cause());
@@ -352,7 +354,7 @@ final class Couplings {
                     forwardRemoval(inbound(peer, type), removed);
                 }
                 if (topology.isDirect(peer)) {
-                    if (cause instanceof ClusterMismatchException) {
+                    if (FailureReason.WRONG_MEMBER.matches(cause)) {
                         targets.suspected(peer);
                     }
                     withCoupling(inbound(peer, type), coupling -> coupling.onSourceDialFailed(cause));

@@ -3,15 +3,15 @@ package dev.rafthttp.relay.proxy;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.log.LogText;
-import dev.rafthttp.internal.protocol.CustomResponse;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.RejectionReason.RequestKind;
-import dev.rafthttp.internal.protocol.RejectionResponse;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.eclipse.jetty.http.HttpStatus;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,40 +22,36 @@ import org.slf4j.LoggerFactory;
 final class ErrorResponses {
     private static final Logger LOG = LoggerFactory.getLogger(ErrorResponses.class);
 
-    /** The headers of Go's {@code http.Error}. */
-    private static final Map<String, List<String>> PLAIN_TEXT =
-            Map.of("Content-Type", List.of("text/plain;charset=utf-8"), "X-Content-Type-Options", List.of("nosniff"));
-
     private ErrorResponses() {}
 
     /** Returns the next hop's response, or else the one that etcd uses for the failure. */
-    static CustomResponse forStream(Throwable cause) {
+    static Rejection forStream(Throwable cause) {
         LOG.debug("rejected a stream request: {}", cause.getMessage());
-        return RejectionResponse.of(cause)
+        return Rejection.behind(cause)
                 .map(response -> repeat(RequestKind.STREAM, response, cause))
                 .orElseGet(() -> of(
                         RejectionReason.of(RequestKind.STREAM, cause).orElse(RejectionReason.PEER_UNREACHABLE), cause));
     }
 
     /** Returns the next hop's response. If there is none, the connection closes as if the member were down. */
-    static CustomResponse forPost(Throwable cause) {
+    static Rejection forPost(Throwable cause) {
         LOG.debug("failed to forward a post: {}", cause.getMessage());
-        return RejectionResponse.of(cause)
+        return Rejection.behind(cause)
                 .map(response -> repeat(RequestKind.POST, response, cause))
-                .orElseGet(() -> CustomResponse.abort(cause));
+                .orElseGet(() -> Rejection.abort(cause));
     }
 
-    static CustomResponse of(RejectionReason reason, Throwable cause) {
-        return new CustomResponse(reason.status(), PLAIN_TEXT, reason.text() + "\n", cause);
+    static Rejection of(RejectionReason reason, Throwable cause) {
+        return of(reason, null, cause);
     }
 
-    /** @param detail appended to the response body in parentheses */
-    static CustomResponse of(RejectionReason reason, String detail, Throwable cause) {
-        return new CustomResponse(
-                reason.status(), PLAIN_TEXT, reason.text() + " (" + LogText.oneLine(detail) + ")\n", cause);
+    /** @param explanation appended to the response body in parentheses */
+    static Rejection of(RejectionReason reason, @Nullable String explanation, Throwable cause) {
+        Rejection own = Rejection.of(reason, "", explanation);
+        return Rejection.relayed(own.status(), own.headers(), own.body(), cause);
     }
 
-    private static CustomResponse repeat(RequestKind kind, RejectionResponse response, Throwable cause) {
+    private static Rejection repeat(RequestKind kind, Rejection response, Throwable cause) {
         // WIRE: etcd interprets any 403 or 410 to mean that it has been removed from the cluster, and any 2xx to mean
         // that the peer accepted the request.
         boolean meansRemoval =
@@ -82,6 +78,6 @@ final class ErrorResponses {
                 headers.put(name, List.of(ServerVersion.withoutPrefix(values.get(0))));
             }
         });
-        return new CustomResponse(response.status(), headers, response.body(), cause);
+        return Rejection.relayed(response.status(), headers, response.body(), cause);
     }
 }

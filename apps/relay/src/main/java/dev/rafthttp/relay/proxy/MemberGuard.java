@@ -6,6 +6,7 @@ import dev.rafthttp.internal.http.AcceptedEndPoint;
 import dev.rafthttp.internal.http.ClientTrust;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.relay.forwarding.Route;
@@ -169,7 +170,12 @@ final class MemberGuard extends Handler.Wrapper {
                         .orElse("(none)")
                 + " matches no member that uses this listener (expected name: " + binding
                 + "); if the client is a new member, add its route";
-        new Route.Rejection(RejectionReason.CERTIFICATE_OF_NO_MEMBER, reason, Optional.empty())
-                .send(request, response, callback, proxied, rejections);
+        Route.reject(
+                Rejection.of(RejectionReason.CERTIFICATE_OF_NO_MEMBER, reason),
+                request,
+                response,
+                callback,
+                proxied,
+                rejections);
     }
 }

@@ -6,12 +6,14 @@ import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.internal.concurrent.SystemScheduler;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
@@ -127,7 +129,7 @@ public final class MemberProxies implements AutoCloseable {
             }
             if (verdict == TargetVerifier.Verdict.NO_RESPONSE
                     || !proxy.member().nextHop().equals(member.nextHop())) {
-                throw new PeerUnreachableException(
+                throw PeerException.unreachable(
                         "cannot verify the identity of member " + id + " at " + member.nextHop());
             }
         });
@@ -137,15 +139,16 @@ public final class MemberProxies implements AutoCloseable {
      * Returns the error for a post whose next hop is the wrong member. It mimics etcd's rejection of a misaddressed
      * stream, because etcd does not check the recipient of a post.
      */
-    private PeerUnreachableException misrouted(RelayMember member) {
+    private PeerException misrouted(RelayMember member) {
         RejectionReason reason = RejectionReason.TO_FIELD_MISMATCH;
-        return new PeerUnreachableException(
+        return new PeerException(
+                FailureReason.REJECTED,
                 "cannot forward to member " + member.id() + ": a different member is listening on " + member.nextHop(),
-                new RejectionResponse(
+                new RejectedException(Rejection.parse(
                         topology.cluster(),
                         reason.status(),
                         Map.of(Protocol.CLUSTER_ID, List.of(topology.cluster().toString())),
-                        reason.text() + "\n"));
+                        reason.text() + "\n")));
     }
 
     /** Returns and clears the last unknown member that sent a request to the uplink. */

@@ -12,7 +12,7 @@ import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.internal.client.PeerManager;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.server.TransportInternals;
@@ -304,8 +304,7 @@ public final class MemberProxy implements Couplings.Proxy, AutoCloseable {
     public void close() {
         // Abort the streams. After a graceful close, the other relay would keep the coupled streams open while it waits
         // for a replacement.
-        PeerUnreachableException cause =
-                new PeerUnreachableException("the proxy for member " + member.id() + " is closing");
+        PeerException cause = PeerException.canceled("the proxy for member " + member.id() + " is closing");
         for (MemberId peer : peers) {
             for (StreamType type : StreamType.values()) {
                 closeStream(peer, type, Direction.OUTBOUND, cause);

@@ -13,14 +13,16 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.extension.Interceptor;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.client.PeerManager;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.node.SnapshotFile;
+import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.internal.snapshot.send.SnapshotSender;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -110,8 +112,8 @@ final class MessageForwarder implements RaftNode {
         return proxy;
     }
 
-    private static PeerUnreachableException noProxy(MemberId sender) {
-        return new PeerUnreachableException("no proxy for member " + sender);
+    private static PeerException noProxy(MemberId sender) {
+        return new PeerException(FailureReason.CANNOT_SEND, "no proxy for member " + sender);
     }
 
     /** Forwards a message received on a stream. */
@@ -134,7 +136,7 @@ final class MessageForwarder implements RaftNode {
     @Override
     public CompletionStage<Void> processPost(Envelope envelope) {
         if (!validate(envelope)) {
-            return CompletableFuture.failedStage(
+            return failWith(
                     ErrorResponses.of(RejectionReason.POST_NO_MESSAGE, new IllegalArgumentException(MALFORMED)));
         }
         return interceptor == null ? post(envelope) : interceptor.intercept(new ToMember(envelope, true));
@@ -145,20 +147,23 @@ final class MessageForwarder implements RaftNode {
         MemberId sender = envelope.peer();
         MemberProxy proxy = outboundProxy(message, sender);
         if (proxy == null) {
-            return CompletableFuture.failedStage(ErrorResponses.forPost(noProxy(sender)));
+            return failWith(ErrorResponses.forPost(noProxy(sender)));
         }
         AtomicBoolean isWritten = new AtomicBoolean();
         return verification
                 .get()
                 .thenCompose(verified -> proxy.manager().post(Envelope.of(message), () -> isWritten.set(true)))
                 .whenComplete((done, failure) -> countPost(envelope, isWritten.get(), failure))
-                .exceptionallyCompose(
-                        failure -> CompletableFuture.failedStage(ErrorResponses.forPost(Failures.cause(failure))));
+                .exceptionallyCompose(failure -> failWith(ErrorResponses.forPost(Failures.cause(failure))));
+    }
+
+    private static CompletionStage<Void> failWith(Rejection rejection) {
+        return CompletableFuture.failedStage(new RejectedException(rejection));
     }
 
     /** Returns whether the next hop has certainly not accepted a post or snapshot. */
     private static boolean isRejected(Throwable cause) {
-        return RejectionResponse.of(cause).filter(RejectionResponse::isDefinite).isPresent();
+        return Rejection.behind(cause).filter(Rejection::isDefinite).isPresent();
     }
 
     private void countPost(Envelope post, boolean isWritten, @Nullable Throwable failure) {
@@ -183,15 +188,15 @@ final class MessageForwarder implements RaftNode {
     }
 
     @Override
-    public Optional<PeerUnreachableException> snapshotRefusal(MemberId sender) {
+    public Optional<PeerException> snapshotRejection(MemberId sender) {
         return Optional.ofNullable(proxies.apply(sender))
-                .flatMap(proxy -> proxy.manager().snapshotRefusal(proxied, Envelope.NO_GROUP));
+                .flatMap(proxy -> proxy.manager().snapshotRejection(proxied, Envelope.NO_GROUP));
     }
 
     @Override
-    public void snapshotAborted(Envelope snapshot, PeerUnreachableException refusal) {
+    public void snapshotAborted(Envelope snapshot, PeerException error) {
         if (validate(snapshot)) {
-            countPost(snapshot, false, refusal);
+            countPost(snapshot, false, error);
         }
     }
 
@@ -201,9 +206,8 @@ final class MessageForwarder implements RaftNode {
         SnapshotSource data = file.open();
         if (!validate(snapshot)) {
             RejectionReason reason = RejectionReason.SNAPSHOT_NO_MESSAGE;
-            return CompletableFuture.failedStage(
-                    ErrorResponses.of(reason, MALFORMED, new IllegalArgumentException(MALFORMED))
-                            .forSnapshot(reason));
+            return failWith(ErrorResponses.of(reason, MALFORMED, new IllegalArgumentException(MALFORMED))
+                    .withReason(reason));
         }
         return sendSnapshot(snapshot, data).exceptionallyCompose(MessageForwarder::snapshotFailure);
     }
@@ -216,7 +220,7 @@ final class MessageForwarder implements RaftNode {
             traffic.of(snapshot.peer(), proxied)
                     .dropped(MessageType.MsgSnap, rejection.get().reason());
             return SnapshotSender.unsent(
-                    data, new PeerUnreachableException(rejection.get().description()));
+                    data, PeerException.canceled(rejection.get().description()));
         }
         MemberProxy proxy = outboundProxy(snapshot.message(), snapshot.peer());
         if (proxy == null) {
@@ -242,7 +246,7 @@ final class MessageForwarder implements RaftNode {
         Throwable cause = Failures.cause(failure);
         RejectionReason reason =
                 isRejected(cause) ? RejectionReason.ofSnapshot(cause) : RejectionReason.OUTCOME_UNKNOWN;
-        return CompletableFuture.failedStage(ErrorResponses.forPost(cause).forSnapshot(reason));
+        return failWith(ErrorResponses.forPost(cause).withReason(reason));
     }
 
     @Override

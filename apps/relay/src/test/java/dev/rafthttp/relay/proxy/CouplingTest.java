@@ -7,9 +7,9 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.error.GracefulClose;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.node.RelayHooks.StreamRequest;
-import dev.rafthttp.internal.protocol.CustomResponse;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.relay.fixture.Relays;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,9 +20,9 @@ import org.junit.jupiter.api.Test;
 /** Tests how a coupling handles source and sink events that arrive in different orders. */
 class CouplingTest {
     private static final Link LINK = new Link(new MemberId(0xa), new MemberId(0xb), StreamType.MSGAPP);
-    private static final PeerUnreachableException LOST = new PeerUnreachableException("connection reset");
-    private static final PeerUnreachableException REFUSED = new PeerUnreachableException("connection refused");
-    private static final PeerUnreachableException NOT_NEEDED = new PeerUnreachableException("not needed");
+    private static final PeerException LOST = PeerException.unreachable("connection reset");
+    private static final PeerException REFUSED = PeerException.unreachable("connection refused");
+    private static final PeerException NOT_NEEDED = PeerException.unreachable("not needed");
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     private final VirtualScheduler scheduler = new VirtualScheduler();
@@ -82,8 +82,8 @@ class CouplingTest {
             }
 
             @Override
-            public void reject(CustomResponse cause) {
-                log.add("reject " + name + ": " + cause.getMessage());
+            public void reject(Rejection rejection) {
+                log.add("reject " + name + ": " + rejection.detail());
             }
         };
     }

@@ -10,12 +10,12 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.error.GracefulClose;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.node.RelayHooks.StreamRequest;
-import dev.rafthttp.internal.protocol.CustomResponse;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerEvent.StreamEnd;
@@ -35,7 +35,7 @@ class CouplingsTest {
 
     private static final Topology BESIDE_A = new Topology(
             Relays.CLUSTER, Optional.of(Relays.A), Optional.of(URI.create("http://10.0.0.1:2480")), Optional.empty());
-    private static final PeerUnreachableException REMOVED = new PeerUnreachableException("peer b has been removed");
+    private static final PeerException REMOVED = PeerException.unreachable("peer b has been removed");
 
     private static final ServerVersion OLD = ServerVersion.parse("3.5.30");
     private static final ServerVersion NEW = ServerVersion.parse("3.6.16");
@@ -58,8 +58,8 @@ class CouplingsTest {
         }
 
         @Override
-        public void reject(CustomResponse cause) {
-            rejections.add(cause.getMessage());
+        public void reject(Rejection rejection) {
+            rejections.add(rejection.detail());
         }
     };
 
@@ -113,8 +113,8 @@ class CouplingsTest {
             public void accept() {}
 
             @Override
-            public void reject(CustomResponse cause) {
-                throw cause;
+            public void reject(Rejection rejection) {
+                throw new IllegalStateException(rejection.detail());
             }
         };
         ofB.intercept(Relays.A, StreamType.MSGAPP, Direction.OUTBOUND, request);

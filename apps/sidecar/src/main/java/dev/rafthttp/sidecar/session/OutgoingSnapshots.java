@@ -9,7 +9,7 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.error.MemoryLimitException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;
@@ -170,8 +170,7 @@ public final class OutgoingSnapshots {
         }
 
         void open() {
-            Optional<PeerUnreachableException> refusal =
-                    transport.peers().snapshotRefusal(snapshot.peer(), snapshot.group());
+            Optional<PeerException> peerError = transport.peers().snapshotRejection(snapshot.peer(), snapshot.group());
             if (request.getInline()
                     && !snapshot.message().getSnapshot().getData().isEmpty()) {
                 drop(DropReason.MALFORMED, "the data is inline, but the message still contains snapshot.data");
@@ -181,8 +180,8 @@ public final class OutgoingSnapshots {
             if (error.isPresent()) {
                 // The interceptor counts its own drops.
                 complete(error.get());
-            } else if (refusal.isPresent()) {
-                drop(DropReason.UNREACHABLE, Failures.brief(refusal.get()));
+            } else if (peerError.isPresent()) {
+                drop(DropReason.UNREACHABLE, Failures.brief(peerError.get()));
             } else {
                 try {
                     receiving = isSmall ? new OutgoingData.InMemory(ended) : newFile();

@@ -7,7 +7,7 @@ import dev.rafthttp.Direction;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.raft.RaftStatus.Outage;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerEvent.StreamEnd;
 import dev.rafthttp.spi.PeerListener;
@@ -20,7 +20,7 @@ class OutagesTest extends ObserverFixture {
 
     private void failDial(MemberId from, MemberId to) {
         links.get(List.of(from, to))
-                .onEvent(new PeerEvent.DialFailed(StreamType.MESSAGE, new PeerUnreachableException("refused"), false));
+                .onEvent(new PeerEvent.DialFailed(StreamType.MESSAGE, PeerException.unreachable("refused"), false));
     }
 
     @Test
@@ -153,7 +153,7 @@ class OutagesTest extends ObserverFixture {
 
     private void failDials(String error) {
         links.get(List.of(A, C))
-                .onEvent(new PeerEvent.DialFailed(StreamType.MESSAGE, new PeerUnreachableException(error), false));
+                .onEvent(new PeerEvent.DialFailed(StreamType.MESSAGE, PeerException.unreachable(error), false));
     }
 
     private void crash() {

@@ -13,7 +13,7 @@ import dev.rafthttp.admin.diagnosis.Problem;
 import dev.rafthttp.admin.raft.RaftStatus.Election;
 import dev.rafthttp.admin.raft.RaftStatus.Quorum;
 import dev.rafthttp.admin.raft.RaftStatus.State;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.List;
 import java.util.Optional;
@@ -106,7 +106,7 @@ class StalenessTest extends ObserverFixture {
 
         setLinks(A, false);
         links.get(List.of(B, A))
-                .onEvent(new PeerEvent.DialFailed(StreamType.MESSAGE, new PeerUnreachableException("refused"), false));
+                .onEvent(new PeerEvent.DialFailed(StreamType.MESSAGE, PeerException.unreachable("refused"), false));
 
         assertThat(observer.status().state()).isEqualTo(State.UNKNOWN);
         assertThat(observer.status().quorum()).isEmpty();

@@ -1,7 +1,8 @@
 package dev.rafthttp.internal.client.connector;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.net.UrlHost;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -193,7 +194,8 @@ public class AnyHostClient extends HttpClient {
     public void newConnection(Destination destination, Promise<Connection> promise) {
         if (ClientTls.requiresHttps(getHttpClientTransport())
                 && !HttpScheme.HTTPS.is(destination.getOrigin().getScheme())) {
-            promise.failed(new PeerUnreachableException(
+            promise.failed(new PeerException(
+                    FailureReason.CANNOT_SEND,
                     "mutual TLS requires an https URL, so nothing was sent; change the peer's URL to https"));
             return;
         }

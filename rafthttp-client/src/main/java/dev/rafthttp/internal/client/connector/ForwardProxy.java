@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.client.connector;
 
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.net.ProxyUrl;
 import dev.rafthttp.internal.net.UrlHost;
@@ -56,17 +57,18 @@ public final class ForwardProxy extends HttpProxy {
     }
 
     /** Returns an exception that describes why the tunnel could not be established. */
-    PeerUnreachableException explain(Origin.Address server, Throwable failure) {
+    PeerException explain(Origin.Address server, Throwable failure) {
         String proxy = "the forward proxy at " + getAddress().asString();
         if (failure instanceof HttpResponseException rejected
                 && rejected.getResponse().getStatus() >= HttpStatus.MULTIPLE_CHOICES_300) {
             int status = rejected.getResponse().getStatus();
-            return new PeerUnreachableException(
+            return new PeerException(
+                    FailureReason.REJECTED,
                     proxy + " responded to CONNECT " + server.asString() + " with " + status + " "
                             + HttpStatus.getMessage(status) + ": " + likelyCause(status, server),
                     failure);
         }
-        return new PeerUnreachableException(proxy + " failed to open a tunnel: " + Failures.brief(failure), failure);
+        return PeerException.unreachable(proxy + " failed to open a tunnel: " + Failures.brief(failure), failure);
     }
 
     private String likelyCause(int status, Origin.Address server) {

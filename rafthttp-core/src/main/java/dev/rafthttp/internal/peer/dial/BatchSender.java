@@ -8,7 +8,7 @@ import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.error.FrameTooLargeException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.DialedStream;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.link.StreamSink;
@@ -172,7 +172,7 @@ public final class BatchSender implements DialedStream, StreamSink {
     public void dialTimedOut(long timeoutMillis) {
         mailbox.execute(() -> {
             if (stream == null) {
-                end(new PeerUnreachableException(
+                end(PeerException.unreachable(
                         "peer " + peer + " did not accept the stream within " + timeoutMillis + " ms"));
             }
         });
@@ -194,7 +194,7 @@ public final class BatchSender implements DialedStream, StreamSink {
         piece.get(copy);
         mailbox.execute(() -> {
             if (closed) {
-                completion.failed(new PeerUnreachableException("the stream has been closed"));
+                completion.failed(PeerException.canceled("the stream has been closed"));
                 return;
             }
             pending.add(copy);
@@ -331,7 +331,7 @@ public final class BatchSender implements DialedStream, StreamSink {
         stream.acknowledged(response.acknowledgement());
         if (post.position == Position.LAST) {
             closed = true;
-            stream.responseEnded(new PeerUnreachableException("stream ended"));
+            stream.responseEnded(PeerException.unreachable("stream ended"));
             listener.lost();
         }
         if (!backpressure) {
@@ -392,7 +392,7 @@ public final class BatchSender implements DialedStream, StreamSink {
             listener.rejected(
                     cause instanceof RaftTransportException transportError
                             ? transportError
-                            : new PeerUnreachableException(
+                            : PeerException.unreachable(
                                     "cannot dial peer " + peer + ": " + Failures.brief(cause), cause));
             return;
         }

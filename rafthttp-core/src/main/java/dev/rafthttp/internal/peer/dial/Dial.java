@@ -4,7 +4,7 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.DialedStream;
 import java.net.URI;
 import java.util.LinkedHashMap;
@@ -191,7 +191,7 @@ final class Dial implements DialedStream.Listener {
     }
 
     private RaftTransportException notAcknowledged() {
-        return new PeerUnreachableException(
+        return PeerException.unreachable(
                 "peer " + peer.id() + " at " + spec.url() + " did not acknowledge the new stream in time");
     }
 

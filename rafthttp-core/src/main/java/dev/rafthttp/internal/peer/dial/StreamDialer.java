@@ -7,9 +7,8 @@ import dev.rafthttp.internal.concurrent.Backoff;
 import dev.rafthttp.internal.concurrent.FatalErrors;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.config.Timers;
-import dev.rafthttp.internal.error.ClusterMismatchException;
-import dev.rafthttp.internal.error.IncompatibleVersionException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.link.RestartDetector.Sign;
 import dev.rafthttp.internal.log.Failures;
@@ -17,8 +16,8 @@ import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.peer.dial.Connector.Certificates;
 import dev.rafthttp.internal.peer.dial.Dial.State;
 import dev.rafthttp.internal.peer.dial.RedialPolicy.Reason;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.protocol.RejectionResponse;
 import dev.rafthttp.spi.PeerEvent;
 import java.net.URI;
 import java.util.Objects;
@@ -197,7 +196,7 @@ final class StreamDialer {
     RaftTransportException reportUnexpected(Throwable e) {
         FatalErrors.report(e);
         log.unexpected(e);
-        return new PeerUnreachableException("cannot dial peer " + peer.id() + ": " + Failures.brief(e), e);
+        return PeerException.unreachable("cannot dial peer " + peer.id() + ": " + Failures.brief(e), e);
     }
 
     private void dialCurrent(ConnectionSpec spec, @Nullable RaftTransportException streamFailure) {
@@ -246,7 +245,7 @@ final class StreamDialer {
         peer.mailbox().assertCurrent();
         String reason = current == null ? null : policy.invalidReason(current);
         if (current != null && reason != null) {
-            current.abort(new PeerUnreachableException(reason));
+            current.abort(PeerException.canceled(reason));
         }
     }
 
@@ -340,7 +339,7 @@ final class StreamDialer {
             scheduleDial(reason, age);
             review(0);
         } else {
-            dial.abortSuccessor(new PeerUnreachableException("renewal canceled"));
+            dial.abortSuccessor(PeerException.canceled("renewal canceled"));
             redial(reason, age);
         }
     }
@@ -356,7 +355,7 @@ final class StreamDialer {
             dialCurrent(dial.spec.batched(), cause);
             return;
         }
-        RejectionResponse response = RejectionResponse.of(cause).orElse(null);
+        Rejection response = Rejection.behind(cause).orElse(null);
         if (last != State.ABORTED && dial.predatesReturn && !cause.isPermanent()) {
             boolean triesOtherUrl = peer.urls().hasAlternative() && response == null;
             if (triesOtherUrl) {
@@ -367,7 +366,7 @@ final class StreamDialer {
             return;
         }
         boolean isFromMember =
-                cause instanceof IncompatibleVersionException || (response != null && response.isUnderstood());
+                FailureReason.INCOMPATIBLE.matches(cause) || (response != null && response.isUnderstood());
         if (response != null && !isFromMember && !response.isUnavailable()) {
             policy.batchesUnsupported();
         }
@@ -377,8 +376,8 @@ final class StreamDialer {
     }
 
     private void onFailed(URI url, State last, RaftTransportException cause, long durationNanos) {
-        RejectionResponse response = RejectionResponse.of(cause).orElse(null);
-        isMisdirected = cause instanceof ClusterMismatchException || (response != null && !response.isFromMember());
+        Rejection response = Rejection.behind(cause).orElse(null);
+        isMisdirected = FailureReason.WRONG_MEMBER.matches(cause) || (response != null && !response.isFromMember());
         if (response == null || response.status() == RejectionReason.TO_FIELD_MISMATCH.status()) {
             peer.urls().missed(url);
         }
@@ -418,7 +417,7 @@ final class StreamDialer {
         if (mode == Mode.REQUESTED) {
             mode = Mode.ON_REQUEST;
             // The application expects an outcome for every request.
-            var canceled = new PeerUnreachableException("dial canceled: " + Failures.brief(cause));
+            var canceled = PeerException.canceled("dial canceled: " + Failures.brief(cause));
             peer.events().emit(new PeerEvent.DialFailed(type, canceled, true));
         }
         if (current != null) {
@@ -431,7 +430,7 @@ final class StreamDialer {
         peer.mailbox().assertCurrent();
         mode = Mode.CLOSED;
         if (current != null) {
-            current.abortSuccessor(new PeerUnreachableException("the transport is closing"));
+            current.abortSuccessor(PeerException.canceled("the transport is closing"));
         }
         return peer.writer(type).drain();
     }

@@ -17,7 +17,7 @@ final class DeliveryPermit {
     /**
      * Acquires the permit. If that fails, the stream is resumed when the permit is released.
      *
-     * @throws dev.rafthttp.internal.error.PeerUnreachableException if the stream is closed
+     * @throws dev.rafthttp.internal.error.PeerException if the stream is closed
      */
     synchronized boolean tryAcquire(StreamReceiver stream) {
         // Check under the lock, so that a replaced stream cannot displace its successor as the waiter.

@@ -5,7 +5,7 @@ import dev.rafthttp.Direction;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.error.GracefulClose;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.link.PeerEvents;
 import dev.rafthttp.internal.link.StreamCodecs;
@@ -82,7 +82,7 @@ public final class InboundLane {
      * @param attachment the Raft node that was attached when the stream was requested
      * @param timeout the idle timeout of the stream
      * @param dial the request that opens the stream. Streams without one replace each other in arrival order
-     * @throws PeerUnreachableException if the peer has been removed
+     * @throws PeerException if the peer has been removed
      */
     public StreamReceiver accept(
             Attachment attachment,
@@ -91,7 +91,7 @@ public final class InboundLane {
             @Nullable RequestId dial,
             Extensions extensions) {
         if (inbox.isClosed()) {
-            throw new PeerUnreachableException("peer " + events.peer() + " has been removed");
+            throw PeerException.canceled("peer " + events.peer() + " has been removed");
         }
         StreamReceiver receiver = new StreamReceiver(
                 environment,
@@ -151,7 +151,7 @@ public final class InboundLane {
     public void closeIfStale() {
         StreamReceiver receiver = open();
         if (receiver != null && !receiver.attachment().isAttached()) {
-            receiver.close(new PeerUnreachableException("the local Raft node has detached"));
+            receiver.close(PeerException.canceled("the local Raft node has detached"));
         }
     }
 
@@ -197,17 +197,17 @@ public final class InboundLane {
     private void accepted(StreamReceiver receiver, @Nullable RequestId dial, @Nullable StreamReceiver predecessor) {
         mailbox.assertCurrent();
         if (dial != null && dial.precedes(lastDial)) {
-            receiver.close(new PeerUnreachableException("stream superseded by a newer connection attempt"));
+            receiver.close(PeerException.canceled("stream superseded by a newer connection attempt"));
             return;
         }
         lastDial = dial;
-        closeStandby(new PeerUnreachableException("replaced by a newer stream"));
+        closeStandby(PeerException.canceled("replaced by a newer stream"));
         if (predecessor == null) {
             replaceCurrent(receiver);
         } else if (predecessor.equals(current)) {
             standby = receiver;
         } else {
-            receiver.close(new PeerUnreachableException("the stream to be renewed has ended"));
+            receiver.close(PeerException.canceled("the stream to be renewed has ended"));
         }
     }
 
@@ -223,7 +223,7 @@ public final class InboundLane {
         current = receiver;
         if (old != null) {
             // Report the old stream as closed now, so that listeners see this event before the new stream opens.
-            Throwable cause = old.closeOrCause(new PeerUnreachableException("replaced by a newer stream"));
+            Throwable cause = old.closeOrCause(PeerException.canceled("replaced by a newer stream"));
             events.emit(new PeerEvent.StreamClosed(type, Direction.INBOUND, cause, StreamEnd.CANCELED));
         }
         if (closeCause != null) {
@@ -260,7 +260,7 @@ public final class InboundLane {
                 closeIfStale();
                 begun(next);
             }
-            closeStandby(new PeerUnreachableException("the stream to be renewed has failed"));
+            closeStandby(PeerException.canceled("the stream to be renewed has failed"));
         } else if (receiver.equals(standby)) {
             standby = null;
         }

@@ -16,7 +16,7 @@ import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.node.LocalNode.Attachment;
 import dev.rafthttp.internal.node.RaftNode;
-import dev.rafthttp.internal.protocol.CustomResponse;
+import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
@@ -119,7 +119,8 @@ public final class PostReceiver {
     private void postFailed(MessageType type, Throwable failure) {
         if (failure instanceof Error error) {
             FatalErrors.report(error);
-        } else if (!(failure instanceof CustomResponse)) {
+        } else if (!(failure instanceof RejectedException rejected
+                && rejected.rejection().isRelayed())) {
             events.emit(new PeerEvent.ProcessFailed(Lane.PIPELINE, type, failure));
         }
     }

@@ -15,7 +15,7 @@ import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.MemoryLimitException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.link.PeerEvents;
 import dev.rafthttp.internal.log.Failures;
@@ -212,7 +212,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
      *     InboundStream#resume}, passing the remaining input or an empty buffer
      * @throws CorruptFrameException if the input is not a valid frame
      * @throws FrameTooLargeException if a message exceeds the size limit
-     * @throws PeerUnreachableException if the stream is closed
+     * @throws PeerException if the stream is closed
      */
     public boolean receive(ByteBuffer in) {
         // A paused stream is always resumed on the executor.
@@ -374,7 +374,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         }
         long silence = silenceNanos(nowNanos);
         if (mayClose && silence >= events.health().detector().closeNanos(timeoutNanos)) {
-            close(new PeerUnreachableException("no data for " + TimeUnit.NANOSECONDS.toMillis(silence) + " ms"));
+            close(PeerException.unreachable("no data for " + TimeUnit.NANOSECONDS.toMillis(silence) + " ms"));
         } else if (mayClose
                 && nowNanos - inputMark.nanos >= events.health().detector().closeNanos(SECOND_NANOS)) {
             close(new MemoryLimitException("large message arrived too slowly: the transfer rate fell below "
@@ -463,7 +463,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
 
     void failIfClosed() {
         if (isClosed()) {
-            throw new PeerUnreachableException("the stream has been closed");
+            throw PeerException.canceled("the stream has been closed");
         }
     }
 

@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.peer.send;
 
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.protocol.Acknowledgement;
 import dev.rafthttp.internal.protocol.Extensions;
 import java.nio.ByteBuffer;
@@ -27,7 +27,7 @@ public final class AcknowledgementReader {
     /**
      * Consumes the next bytes of the response body.
      *
-     * @throws PeerUnreachableException if an acknowledgement is invalid. The caller must then close the stream
+     * @throws PeerException if an acknowledgement is invalid. The caller must then close the stream
      */
     public void read(ByteBuffer in) {
         while (in.hasRemaining()) {

@@ -5,7 +5,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.internal.codec.BlockEncoder;
 import dev.rafthttp.internal.codec.CompressionPolicy;
 import dev.rafthttp.internal.concurrent.FatalErrors;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.link.StreamSink;
 import dev.rafthttp.internal.memory.CompressionContexts;
@@ -103,7 +103,7 @@ public final class BlockSink implements StreamSink, StreamSink.WriteCompletion {
         }
         synchronized (this) {
             if (closed) {
-                throw new PeerUnreachableException("the stream has been closed");
+                throw PeerException.canceled("the stream has been closed");
             }
             isEncoding = true;
         }

@@ -13,7 +13,7 @@ import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.concurrent.Yielder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.GracefulClose;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.link.PeerEvents;
 import dev.rafthttp.internal.link.PendingEvents;
@@ -478,7 +478,7 @@ public final class OutboundStream {
             Acknowledgement ack = Objects.requireNonNull(newest.getAndSet(null));
             roundTrip = counters.acknowledged(ack, lastProgressNanos);
             reportAcknowledged(ack);
-        } catch (PeerUnreachableException invalid) {
+        } catch (PeerException invalid) {
             listener.ended(invalid);
             return;
         }
@@ -517,7 +517,7 @@ public final class OutboundStream {
         boolean isSlowLink = !acknowledged && isPeerSending && silence < STALLED_TIMEOUTS * timeoutNanos;
         if (mayTimeOut && !isSlowLink && silence >= events.health().detector().closeNanos(timeoutNanos)) {
             String reason = acknowledged ? "no acknowledgement" : "write stalled";
-            listener.ended(new PeerUnreachableException(reason + " for " + silence / 1_000_000 + " ms"));
+            listener.ended(PeerException.unreachable(reason + " for " + silence / 1_000_000 + " ms"));
         } else if (heartbeats.tick(now)) {
             listener.changed();
         }

@@ -17,7 +17,7 @@ import dev.rafthttp.internal.link.PeerEvents;
 import dev.rafthttp.internal.link.PendingEvents;
 import dev.rafthttp.internal.link.UrlPicker;
 import dev.rafthttp.internal.log.LogText;
-import dev.rafthttp.internal.protocol.RejectionResponse;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.stats.SnapshotMeter;
@@ -223,9 +223,7 @@ public final class Pipeline {
             end(() -> {
                 urls.unreachable(url);
                 pending.postRejected(envelope, 0, cause);
-                if (RejectionResponse.of(cause)
-                        .filter(RejectionResponse::isUnavailable)
-                        .isPresent()) {
+                if (Rejection.behind(cause).filter(Rejection::isUnavailable).isPresent()) {
                     dropQueued();
                 }
             });

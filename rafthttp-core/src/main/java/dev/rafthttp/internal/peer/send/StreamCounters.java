@@ -2,7 +2,8 @@ package dev.rafthttp.internal.peer.send;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.internal.concurrent.Invariants;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.protocol.Acknowledgement;
 import dev.rafthttp.internal.stats.PeerStats;
@@ -69,13 +70,14 @@ final class StreamCounters {
      * Applies an acknowledgement.
      *
      * @return the round-trip time of the oldest newly acknowledged link heartbeat in nanoseconds, or 0 if there is none
-     * @throws PeerUnreachableException if a counter is out of range
+     * @throws PeerException if a counter is out of range
      */
     long acknowledged(Acknowledgement ack, long nowNanos) {
 
         long total = ack.delivered();
         if (total < delivered || total > sent) {
-            throw new PeerUnreachableException(
+            throw new PeerException(
+                    FailureReason.INVALID_RESPONSE,
                     "invalid acknowledgement: delivered message count " + Long.toUnsignedString(total)
                             + " is out of range (" + sent + " sent, " + delivered + " already acknowledged)");
         }
@@ -83,9 +85,11 @@ final class StreamCounters {
                 || ack.rejected() > sent - total
                 || ack.linkHeartbeats() < heartbeatsAcked
                 || ack.linkHeartbeats() > heartbeatsSent) {
-            throw new PeerUnreachableException("invalid acknowledgement " + ack + ": counts are out of range ("
-                    + LogText.count(sent, "message") + " and " + LogText.count(heartbeatsSent, "link heartbeat")
-                    + " sent)");
+            throw new PeerException(
+                    FailureReason.INVALID_RESPONSE,
+                    "invalid acknowledgement " + ack + ": counts are out of range ("
+                            + LogText.count(sent, "message") + " and " + LogText.count(heartbeatsSent, "link heartbeat")
+                            + " sent)");
         }
         stats.delivered(lane, total - delivered);
         delivered = total;

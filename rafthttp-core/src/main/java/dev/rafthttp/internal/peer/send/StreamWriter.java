@@ -15,7 +15,7 @@ import dev.rafthttp.internal.concurrent.IoThread;
 import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.GracefulClose;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.link.PeerEvents;
@@ -248,7 +248,7 @@ public final class StreamWriter {
         // WIRE: etcd states no incarnation. It never renews a stream, so if it replaces one, it may have restarted.
         boolean hasRestarted = addressee == null ? current != null : !addressee.equals(reader);
         if (current != null) {
-            var replaced = new PeerUnreachableException("replaced by a newer stream");
+            var replaced = PeerException.canceled("replaced by a newer stream");
             endStream(replaced, hasRestarted ? Transition.PEER_RESTARTED : Transition.STREAM_RENEWED);
         } else if (hasRestarted) {
             apply(Transition.PEER_RESTARTED);
@@ -313,7 +313,7 @@ public final class StreamWriter {
     public void detachFrom(Incarnation replaced) {
         mailbox.execute(() -> {
             if (dialect == Dialect.PUSH && current != null && replaced.isSameProcessAs(current.reader())) {
-                onStreamEnded(new PeerUnreachableException("the peer has restarted"));
+                onStreamEnded(PeerException.canceled("the peer has restarted"));
             }
         });
     }

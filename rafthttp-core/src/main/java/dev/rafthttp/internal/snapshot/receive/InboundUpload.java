@@ -19,16 +19,16 @@ import dev.rafthttp.internal.node.LocalNode.Attachment;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.Messages;
 import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.protocol.UploadResponse;
+import dev.rafthttp.internal.protocol.UploadResponse.Accepted;
+import dev.rafthttp.internal.protocol.UploadResponse.Status;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
-import dev.rafthttp.internal.snapshot.UploadResponse;
-import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
-import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
-import dev.rafthttp.internal.snapshot.UploadResponse.Status;
 import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
@@ -248,8 +248,8 @@ final class InboundUpload {
         }
     }
 
-    static Rejected lost() {
-        return new Rejected(RejectionReason.UNKNOWN_UPLOAD, "upload has ended or was superseded by a new offer");
+    static Rejection lost() {
+        return Rejection.explained(RejectionReason.UNKNOWN_UPLOAD, "upload has ended or was superseded by a new offer");
     }
 
     /** Continues after the writer's work, unless the upload has ended meanwhile. May be called from any thread. */
@@ -478,24 +478,24 @@ final class InboundUpload {
     }
 
     private void fail(Throwable cause) {
-        Rejected rejected = rejectionFor(cause);
+        Rejection rejected = rejectionFor(cause);
         // Keep the file if a retry with the same bytes can succeed.
         end(
                 rejected,
-                rejected.rejection() != RejectionReason.UNKNOWN_UPLOAD
-                        && rejected.rejection() != RejectionReason.SNAPSHOT_OUT_OF_MEMORY);
+                rejected.reason() != RejectionReason.UNKNOWN_UPLOAD
+                        && rejected.reason() != RejectionReason.SNAPSHOT_OUT_OF_MEMORY);
     }
 
     private void failOnDisk(Throwable cause) {
         fail(cause instanceof IOException io ? RejectedException.notSaved(io) : cause);
     }
 
-    private static Rejected rejectionFor(Throwable cause) {
+    private static Rejection rejectionFor(Throwable cause) {
         FatalErrors.report(cause);
         RejectionReason rejection = cause instanceof MemoryLimitException
                 ? RejectionReason.SNAPSHOT_OUT_OF_MEMORY
                 : RejectionReason.ofSnapshot(cause);
-        return new Rejected(rejection, String.valueOf(cause.getMessage()));
+        return Rejection.explained(rejection, String.valueOf(cause.getMessage()));
     }
 
     private void end(UploadResponse outcome, boolean deletes) {
@@ -516,7 +516,7 @@ final class InboundUpload {
     private void publishResult() {
         lastRequestNanos = environment.scheduler().nanoTime();
         meter.end(
-                result instanceof Rejected rejected ? Optional.of(rejected.reason()) : Optional.empty(),
+                result instanceof Rejection rejected ? Optional.of(rejected.detail()) : Optional.empty(),
                 writer.receivedBytes());
         if (held != null && held.sharesFailure) {
             respondToHeld(result);

@@ -11,14 +11,14 @@ import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.CompressionContexts;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.protocol.UploadResponse;
+import dev.rafthttp.internal.protocol.UploadResponse.Accepted;
+import dev.rafthttp.internal.protocol.UploadResponse.Status;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
-import dev.rafthttp.internal.snapshot.UploadResponse;
-import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
-import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
-import dev.rafthttp.internal.snapshot.UploadResponse.Status;
 import dev.rafthttp.internal.snapshot.receive.FileClaims.Claim;
 import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.spi.Compression;
@@ -205,7 +205,7 @@ final class UploadWriter {
             closePart();
             if (compression.isPresent()
                     && !environment.memory().compressionContexts().isAvailable()) {
-                return new Rejected(RejectionReason.POST_OUT_OF_MEMORY, "all compression contexts are in use");
+                return Rejection.explained(RejectionReason.POST_OUT_OF_MEMORY, "all compression contexts are in use");
             }
             part = new BlockReader(true, compression, environment.memory(), this::onChecksumMismatch);
             partOffset = data.offset();
@@ -226,7 +226,7 @@ final class UploadWriter {
         } catch (SpacePendingException e) {
             // WIRE: a part cannot be pending. After this rejection the sender offers again, and that request can.
             closePart();
-            return new Rejected(RejectionReason.SNAPSHOTS_TOO_MANY, String.valueOf(e.getMessage()));
+            return Rejection.explained(RejectionReason.SNAPSHOTS_TOO_MANY, String.valueOf(e.getMessage()));
         }
         syncIfDue();
         if (data.isLast()) {
@@ -239,8 +239,8 @@ final class UploadWriter {
     }
 
     /** Returns the rejection of a part that does not continue the content. */
-    Rejected misplaced(PartData data) {
-        return new Rejected(
+    Rejection misplaced(PartData data) {
+        return Rejection.explained(
                 RejectionReason.OFFSET_MISMATCH,
                 "received a part at offset " + data.offset() + ", but the upload is at offset " + file().length());
     }
@@ -250,9 +250,9 @@ final class UploadWriter {
         meter.retried(RetryReason.DAMAGED, "checksum mismatch after byte " + file().length());
     }
 
-    private Rejected damaged(String problem) {
+    private Rejection damaged(String problem) {
         closePart();
-        return new Rejected(RejectionReason.CHECKSUM_MISMATCH, "part at offset " + partOffset + ": " + problem);
+        return Rejection.explained(RejectionReason.CHECKSUM_MISMATCH, "part at offset " + partOffset + ": " + problem);
     }
 
     private void closePart() {
@@ -308,11 +308,11 @@ final class UploadWriter {
      *
      * @param ifIncomplete called if the lengths differ
      */
-    void verify(Complete request, Runnable ifIntact, Consumer<Rejected> ifIncomplete) {
+    void verify(Complete request, Runnable ifIntact, Consumer<Rejection> ifIncomplete) {
         execute(() -> {
             long length = file().length();
             if (request.length() != length) {
-                ifIncomplete.accept(new Rejected(
+                ifIncomplete.accept(Rejection.explained(
                         RejectionReason.OFFSET_MISMATCH,
                         "upload length mismatch: declared " + request.length() + " bytes, stored " + length
                                 + " bytes"));

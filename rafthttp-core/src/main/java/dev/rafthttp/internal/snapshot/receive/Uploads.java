@@ -4,23 +4,22 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.concurrent.LimitedExecutor;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.Log;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.protocol.RejectionResponse;
+import dev.rafthttp.internal.protocol.UploadResponse;
+import dev.rafthttp.internal.protocol.UploadResponse.Accepted;
 import dev.rafthttp.internal.snapshot.SnapshotLimits;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
 import dev.rafthttp.internal.snapshot.UploadRequest.ToUpload;
-import dev.rafthttp.internal.snapshot.UploadResponse;
-import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
-import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -110,8 +109,8 @@ public final class Uploads {
     }
 
     /** Returns the rejection for an upload that is not {@linkplain #knows known}. */
-    public static Rejected unknown() {
-        return new Rejected(
+    public static Rejection unknown() {
+        return Rejection.explained(
                 RejectionReason.UNKNOWN_UPLOAD, "upload has expired, was superseded, or was lost in a restart");
     }
 
@@ -136,10 +135,10 @@ public final class Uploads {
         try {
             upload = find(sender, request);
         } catch (RejectedException e) {
-            responder.accept(new Rejected(e.rejection(), String.valueOf(e.getMessage())));
+            responder.accept(e.rejection());
             return;
         } catch (IOException | RuntimeException e) {
-            responder.accept(new Rejected(RejectionReason.SNAPSHOT_NOT_SAVED, Failures.brief(e)));
+            responder.accept(Rejection.explained(RejectionReason.SNAPSHOT_NOT_SAVED, Failures.brief(e)));
             return;
         }
         String previousId = upload.id();
@@ -167,7 +166,7 @@ public final class Uploads {
         if (request instanceof ToUpload named) {
             if (!knows(sender, named.id())) {
                 throw RejectedException.explained(
-                        RejectionReason.UNKNOWN_UPLOAD, unknown().reason());
+                        RejectionReason.UNKNOWN_UPLOAD, unknown().detail());
             }
             return Objects.requireNonNull(byId.get(named.id()));
         }
@@ -227,16 +226,15 @@ public final class Uploads {
     }
 
     private InboundUpload begin(Peer sender, Offer offer) throws IOException {
-        PeerUnreachableException refusal = Optional.ofNullable(
+        PeerException error = Optional.ofNullable(
                         environment.node().attachment().node())
-                .flatMap(node -> node.snapshotRefusal(sender.id()))
+                .flatMap(node -> node.snapshotRejection(sender.id()))
                 .orElse(null);
-        if (refusal != null) {
-            boolean isFull = RejectionResponse.of(refusal)
-                    .filter(RejectionResponse::isOutOfSpace)
-                    .isPresent();
+        if (error != null) {
+            boolean isFull =
+                    Rejection.behind(error).filter(Rejection::isOutOfSpace).isPresent();
             throw RejectedException.explained(
-                    isFull ? RejectionReason.INSUFFICIENT_STORAGE : RejectionReason.NO_NODE, Failures.brief(refusal));
+                    isFull ? RejectionReason.INSUFFICIENT_STORAGE : RejectionReason.NO_NODE, Failures.brief(error));
         }
         List<InboundUpload> own = uploads.stream()
                 .filter(upload -> upload.sender().id().equals(sender.id()))

@@ -3,8 +3,8 @@ package dev.rafthttp.internal.snapshot.send;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.protocol.UploadResponse;
 import dev.rafthttp.internal.snapshot.UploadRequest;
-import dev.rafthttp.internal.snapshot.UploadResponse;
 import java.net.URI;
 
 /** Sends the HTTP requests for snapshots to one peer. Thread-safe; no method blocks. */
@@ -28,7 +28,7 @@ public interface SnapshotClient {
 
     /** Receives the outcome of a request. */
     interface Outcome {
-        /** Called with any response other than {@link UploadResponse.Rejected}. */
+        /** Called with any response other than a rejection. */
         void responded(UploadResponse response);
 
         /** Called if the peer, rather than a proxy, rejected the request. */

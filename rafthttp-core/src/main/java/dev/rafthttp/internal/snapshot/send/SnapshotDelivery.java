@@ -6,9 +6,10 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.SnapshotProgress;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.link.PeerEvents;
 import dev.rafthttp.internal.link.PendingEvents;
@@ -63,8 +64,7 @@ public final class SnapshotDelivery {
         if (reason == null && (inGroup >= SnapshotLimits.MAX_PER_GROUP || total >= MAX_PER_PEER)) {
             reason = DropReason.QUEUE_FULL;
         }
-        Optional<PeerUnreachableException> outage =
-                reason == null ? peer.health().outage() : Optional.empty();
+        Optional<PeerException> outage = reason == null ? peer.health().outage() : Optional.empty();
         if (outage.isPresent()) {
             Envelope snapshot = new Envelope(peer.id(), group, m);
             String detail = String.valueOf(outage.get().getMessage());
@@ -90,11 +90,16 @@ public final class SnapshotDelivery {
                 new FrameTooLargeException(problem + "message of " + m.getSerializedSize()
                         + " bytes (excluding data) exceeds the limit of " + peer.maxBytes(Lane.PIPELINE) + " bytes");
             case QUEUE_FULL ->
-                new PeerUnreachableException(problem + "limit of "
-                        + (inGroup >= SnapshotLimits.MAX_PER_GROUP ? SnapshotLimits.MAX_PER_GROUP : MAX_PER_PEER)
-                        + " concurrent snapshots reached");
-            case GROUPS_UNSUPPORTED -> new PeerUnreachableException(problem + "etcd's dialect does not support groups");
-            default -> new PeerUnreachableException(problem + "it has been removed or closed");
+                new PeerException(
+                        FailureReason.CANNOT_SEND,
+                        problem + "limit of "
+                                + (inGroup >= SnapshotLimits.MAX_PER_GROUP
+                                        ? SnapshotLimits.MAX_PER_GROUP
+                                        : MAX_PER_PEER)
+                                + " concurrent snapshots reached");
+            case GROUPS_UNSUPPORTED ->
+                new PeerException(FailureReason.CANNOT_SEND, problem + "etcd's dialect does not support groups");
+            default -> PeerException.canceled(problem + "it has been removed or closed");
         };
     }
 

@@ -7,7 +7,8 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotSource;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.LogText;
@@ -111,7 +112,7 @@ public final class SnapshotSender {
         }
         job.data.cancelWith(() -> {
             if (inFlight.contains(job)) {
-                job.end(new PeerUnreachableException("the snapshot to peer " + peer.id() + " was canceled"));
+                job.end(PeerException.canceled("the snapshot to peer " + peer.id() + " was canceled"));
             }
         });
         startNext();
@@ -177,8 +178,8 @@ public final class SnapshotSender {
 
     /** Fails the snapshots in flight. Call after closing the peer, so that no new ones start. */
     public void close() {
-        inFlight.forEach(job -> job.end(
-                new PeerUnreachableException("peer " + peer.id() + " was removed, or the transport was closed")));
+        inFlight.forEach(job ->
+                job.end(PeerException.canceled("peer " + peer.id() + " was removed, or the transport was closed")));
     }
 
     /**
@@ -220,7 +221,8 @@ public final class SnapshotSender {
             this.data = new SourceReader(
                     source,
                     environment.executor(),
-                    cause -> end(new PeerUnreachableException(
+                    cause -> end(new PeerException(
+                            FailureReason.CANNOT_SEND,
                             "failed to send snapshot" + LogText.ofGroup(delivery.group()) + " to peer " + peer.id()
                                     + ": " + cause.getMessage(),
                             cause)));
@@ -236,8 +238,8 @@ public final class SnapshotSender {
             delivery.chargeBuffer(BodyWriter.BUFFER_BYTES);
             Incarnation current = peer.identity().incarnation();
             if (addressee != null && current != null && !addressee.equals(current)) {
-                fail(new PeerUnreachableException("cannot send snapshot" + LogText.ofGroup(group()) + " to peer "
-                        + peer.id() + ": its Raft node restarted while the snapshot was queued"));
+                fail(PeerException.canceled("cannot send snapshot" + LogText.ofGroup(group()) + " to peer " + peer.id()
+                        + ": its Raft node restarted while the snapshot was queued"));
             } else if (peer.dialect() == Dialect.PUSH) {
                 run(this::newUpload);
             } else if (inline) {
@@ -263,7 +265,7 @@ public final class SnapshotSender {
             String problem = "peer " + peer.id() + " does not support snapshot uploads (" + cause.getMessage() + ")";
             if (group() != Envelope.NO_GROUP || environment.config().checksums() == Checksums.ON) {
                 String need = group() == Envelope.NO_GROUP ? "checksums" : "groups";
-                fail(new PeerUnreachableException(problem + "; uploads are required for " + need, cause));
+                fail(new PeerException(FailureReason.REJECTED, problem + "; uploads are required for " + need, cause));
                 return;
             }
             fallbackLog.warn(
@@ -289,7 +291,8 @@ public final class SnapshotSender {
         private void run(Supplier<SnapshotTransfer> factory) {
             try {
                 if (!client.isRunning()) {
-                    throw new PeerUnreachableException(
+                    throw new PeerException(
+                            FailureReason.CANNOT_SEND,
                             "cannot send snapshot to peer " + peer.id() + ": transport is not running");
                 }
                 delivery.pickUrl();
@@ -304,8 +307,10 @@ public final class SnapshotSender {
             } catch (Throwable e) {
                 // Always report the failure, because Raft stops sending to the peer until it learns the snapshot's
                 // outcome.
-                fail(new PeerUnreachableException(
-                        "cannot start snapshot transfer to peer " + peer.id() + ": " + Failures.brief(e), e));
+                fail(new PeerException(
+                        FailureReason.CANNOT_SEND,
+                        "cannot start snapshot transfer to peer " + peer.id() + ": " + Failures.brief(e),
+                        e));
             }
         }
 
@@ -336,7 +341,7 @@ public final class SnapshotSender {
                 current = transfer;
             }
             if (current != null && !delivery.isUrlListed()) {
-                current.moved(new PeerUnreachableException("peer " + peer.id() + " is no longer at " + delivery.url()));
+                current.moved(PeerException.canceled("peer " + peer.id() + " is no longer at " + delivery.url()));
             }
         }
 

@@ -8,7 +8,8 @@ import dev.rafthttp.internal.concurrent.Backoff;
 import dev.rafthttp.internal.concurrent.FatalErrors;
 import dev.rafthttp.internal.concurrent.LimitedExecutor;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.Log;
@@ -16,15 +17,15 @@ import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.memory.CompressionContexts;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.protocol.UploadResponse;
+import dev.rafthttp.internal.protocol.UploadResponse.Accepted;
+import dev.rafthttp.internal.protocol.UploadResponse.Status;
 import dev.rafthttp.internal.snapshot.SnapshotLimits;
 import dev.rafthttp.internal.snapshot.UploadDigest;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
-import dev.rafthttp.internal.snapshot.UploadResponse;
-import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
-import dev.rafthttp.internal.snapshot.UploadResponse.Status;
 import dev.rafthttp.internal.snapshot.send.SnapshotClient.Part;
 import dev.rafthttp.spi.Compression;
 import java.nio.ByteBuffer;
@@ -213,7 +214,7 @@ final class SnapshotUpload implements SnapshotTransfer {
                 }
             } catch (Throwable e) {
                 FatalErrors.report(e);
-                fail(error(Failures.brief(e), e));
+                fail(error(FailureReason.CANNOT_SEND, Failures.brief(e), e));
             }
         });
     }
@@ -248,7 +249,10 @@ final class SnapshotUpload implements SnapshotTransfer {
     private void onAccepted(Accepted response) {
         if (completion != Completion.NOT_REQUESTED && response.offset() != content.length()) {
             // Do not upload again, because that could deliver the snapshot twice.
-            fail(error("outcome unknown: the peer lost the upload before confirming completion", null));
+            fail(error(
+                    FailureReason.REJECTED,
+                    "outcome unknown: the peer lost the upload before confirming completion",
+                    null));
             return;
         }
         completion = Completion.NOT_REQUESTED;
@@ -283,7 +287,9 @@ final class SnapshotUpload implements SnapshotTransfer {
     }
 
     private void discardStored() {
-        interrupt(RetryReason.DATA_CHANGED, error("the peer's partial upload does not match the snapshot data", null));
+        interrupt(
+                RetryReason.DATA_CHANGED,
+                error(FailureReason.CANCELED, "the peer's partial upload does not match the snapshot data", null));
         schedule(backoff.nextNanos(), () -> request(new Cancel(id()), response -> offer()));
     }
 
@@ -407,7 +413,7 @@ final class SnapshotUpload implements SnapshotTransfer {
                             : "upload stalled and timed out at byte " + offset);
         } else if (idleNanos > responseTimeoutNanos()) {
             timeoutMultiplier = 2;
-            retry(RetryReason.TIMEOUT, error("timed out waiting for a response", null));
+            retry(RetryReason.TIMEOUT, error(FailureReason.UNREACHABLE, "timed out waiting for a response", null));
         } else {
             delivery.meter().reportIfDue();
         }
@@ -447,7 +453,10 @@ final class SnapshotUpload implements SnapshotTransfer {
 
     private void offerAgain(RetryReason reason, RaftTransportException cause) {
         if (state == State.WAITING) {
-            fail(error("outcome unknown: the peer lost the snapshot while its node held it", cause));
+            fail(error(
+                    FailureReason.REJECTED,
+                    "outcome unknown: the peer lost the snapshot while its node held it",
+                    cause));
         } else {
             state = State.SENDING;
             retry(reason, cause);
@@ -527,14 +536,17 @@ final class SnapshotUpload implements SnapshotTransfer {
         }
     }
 
-    private RaftTransportException error(String problem, @Nullable Throwable cause) {
+    private RaftTransportException error(FailureReason reason, String problem, @Nullable Throwable cause) {
         String message =
                 "cannot send snapshot" + LogText.ofGroup(delivery.group()) + " to peer " + peer.id() + ": " + problem;
-        return new PeerUnreachableException(message, cause);
+        return new PeerException(reason, message, cause);
     }
 
     private void giveUp(String problem) {
-        fail(error(lastError == null ? problem : problem + "; last error: " + lastError.getMessage(), lastError));
+        fail(error(
+                FailureReason.UNREACHABLE,
+                lastError == null ? problem : problem + "; last error: " + lastError.getMessage(),
+                lastError));
     }
 
     private void fail(RaftTransportException cause) {

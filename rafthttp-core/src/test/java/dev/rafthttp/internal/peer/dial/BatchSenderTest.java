@@ -8,7 +8,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.FrameTooLargeException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.DialedStream;
 import dev.rafthttp.internal.peer.PeerHarness;
 import dev.rafthttp.internal.protocol.Acknowledgement;
@@ -28,7 +28,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class BatchSenderTest {
-    private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
+    private static final PeerException RESET = PeerException.unreachable("connection reset");
 
     private final PeerHarness harness = new PeerHarness();
     private final Queue<Post> inFlight = new ArrayDeque<>();

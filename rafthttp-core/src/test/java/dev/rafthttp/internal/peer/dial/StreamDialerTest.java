@@ -7,15 +7,16 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.PeerFixture;
-import dev.rafthttp.internal.error.ClusterMismatchException;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.DialedStream;
 import dev.rafthttp.internal.link.UrlPicker;
 import dev.rafthttp.internal.peer.PeerHarness;
 import dev.rafthttp.internal.peer.PeerParts;
 import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.RejectionResponse;
+import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
 import java.util.ArrayList;
@@ -35,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the fallback from streams to batches, backoff, and the renewal of streams. */
 class StreamDialerTest {
-    private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
+    private static final PeerException RESET = PeerException.unreachable("connection reset");
 
     private final PeerHarness harness = new PeerHarness();
     private final LogLines log = LogLines.named("dev.rafthttp");
@@ -101,7 +102,7 @@ class StreamDialerTest {
 
         @Override
         public void dialTimedOut(long timeoutMillis) {
-            listener.rejected(new PeerUnreachableException("timed out"));
+            listener.rejected(PeerException.unreachable("timed out"));
         }
 
         @Override
@@ -243,7 +244,7 @@ class StreamDialerTest {
 
     private void reachAnotherMember() {
         last().isBlockable = false;
-        last().listener.rejected(new ClusterMismatchException("another member"));
+        last().listener.rejected(new PeerException(FailureReason.WRONG_MEMBER, "another member"));
     }
 
     private void hurry() {
@@ -476,8 +477,8 @@ class StreamDialerTest {
     }
 
     private void reject(int status, Map<String, List<String>> headers) {
-        PeerUnreachableException cause = new PeerUnreachableException("responded with " + status);
-        cause.initCause(new RejectionResponse(PeerFixture.CLUSTER, status, headers, ""));
+        PeerException cause = new PeerException(FailureReason.REJECTED, "responded with " + status);
+        cause.initCause(new RejectedException(Rejection.parse(PeerFixture.CLUSTER, status, headers, "")));
         last().listener.rejected(cause);
         harness.settle();
     }

@@ -16,9 +16,11 @@ import dev.rafthttp.fixture.RecordingStats;
 import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.concurrent.Mailbox;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.UrlPicker;
-import dev.rafthttp.internal.protocol.RejectionResponse;
+import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -79,7 +81,7 @@ class PipelineTest {
 
         poster.outcome(2).delivered();
         poster.outcome(0).delivered();
-        poster.outcome(1).rejected(new PeerUnreachableException("500"));
+        poster.outcome(1).rejected(PeerException.unreachable("500"));
 
         assertThat(poster.posts().stream().map(post -> TestMessages.label(post.message())))
                 .containsExactlyElementsOf(List.of(
@@ -103,8 +105,10 @@ class PipelineTest {
 
         if (responds) {
             poster.outcome(0)
-                    .rejected(new PeerUnreachableException(
-                            "503", new RejectionResponse(PeerFixture.CLUSTER, 503, Map.of(), "")));
+                    .rejected(new PeerException(
+                            FailureReason.REJECTED,
+                            "503",
+                            new RejectedException(Rejection.parse(PeerFixture.CLUSTER, 503, Map.of(), ""))));
         } else {
             poster.outcome(0).failed(new IOException("connection reset"));
         }
@@ -163,7 +167,7 @@ class PipelineTest {
     void shouldCountRejectedPostAsDropped() {
         offer(heartbeat(1));
 
-        poster.outcome(0).rejected(new PeerUnreachableException("500"));
+        poster.outcome(0).rejected(PeerException.unreachable("500"));
 
         assertCounts(1, 0, 0);
         assertThat(drops()).containsExactly(DropReason.REJECTED);
@@ -216,7 +220,7 @@ class PipelineTest {
         offer(heartbeat(1));
         poster.outcome(0).failed(new IOException("connection refused"));
         offer(heartbeat(2));
-        poster.outcome(1).rejected(new PeerUnreachableException("503"));
+        poster.outcome(1).rejected(PeerException.unreachable("503"));
         offer(heartbeat(3));
         poster.outcome(2).delivered();
         offer(heartbeat(4));

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.fixture.ScriptedSink;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.protocol.Acknowledgement;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the writer's sent, delivered and in-doubt counters and its round-trip measurements. */
 class StreamWriterAccountingTest {
-    private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
+    private static final PeerException RESET = PeerException.unreachable("connection reset");
 
     private final WriterHarness harness = new WriterHarness();
     private final ScriptedSink sink = new ScriptedSink();

@@ -9,13 +9,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.fixture.RecordingStats.Drop;
 import dev.rafthttp.fixture.ScriptedSink;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** Tests the writer in etcd's dialect, where the peer dials the stream and sends no acknowledgements. */
 class StreamWriterPullTest {
-    private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
+    private static final PeerException RESET = PeerException.unreachable("connection reset");
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(6);
     private static final Duration TICK = Duration.ofMillis(100);
 

@@ -13,7 +13,7 @@ import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.concurrent.SystemScheduler;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.PeerEvent;
@@ -82,7 +82,7 @@ class StreamWriterRaceIT {
             ScriptedSink sink = new ScriptedSink();
             race(
                     () -> WriterHarness.attach(writer, sink, new MessageEncoder(), true),
-                    () -> writer.close(new PeerUnreachableException("removed")));
+                    () -> writer.close(PeerException.unreachable("removed")));
 
             assertThat(sink.closeCause()).as("round %d", i).hasMessage("removed");
             assertThat(writer.isUsable()).as("round %d", i).isFalse();

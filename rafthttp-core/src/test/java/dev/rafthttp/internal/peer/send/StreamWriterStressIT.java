@@ -22,7 +22,7 @@ import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.concurrent.SystemScheduler;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.Listeners;
 import dev.rafthttp.internal.health.RaftReports;
 import dev.rafthttp.internal.link.PeerEnvironment;
@@ -117,7 +117,7 @@ class StreamWriterStressIT {
 
         attach(new RandomSink(seeds.split(), 0));
         await().atMost(TIMEOUT).until(() -> writer.status().queuedMessages() == 0);
-        writer.close(new PeerUnreachableException("test finished"));
+        writer.close(PeerException.unreachable("test finished"));
         // An earlier fault also leaves the lane unusable and empty, while the events for its drops are still to come.
         CompletableFuture.runAsync(() -> {}, mailbox::execute).get();
         await().atMost(TIMEOUT).until(() -> !writer.isUsable() && isSettled());

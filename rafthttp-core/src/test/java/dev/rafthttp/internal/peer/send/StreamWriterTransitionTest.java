@@ -11,7 +11,7 @@ import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.protocol.Acknowledgement;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.ExpectedErrors;
@@ -25,8 +25,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the writer's state transitions as streams are attached, replaced and closed. */
 class StreamWriterTransitionTest {
-    private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
-    private static final PeerUnreachableException REMOVED = new PeerUnreachableException("removed");
+    private static final PeerException RESET = PeerException.unreachable("connection reset");
+    private static final PeerException REMOVED = PeerException.unreachable("removed");
 
     private final WriterHarness harness = new WriterHarness();
     private final ScriptedSink sink = new ScriptedSink();

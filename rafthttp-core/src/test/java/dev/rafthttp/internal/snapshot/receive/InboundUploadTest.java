@@ -13,17 +13,17 @@ import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.TestSnapshots;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.protocol.UploadResponse;
+import dev.rafthttp.internal.protocol.UploadResponse.Accepted;
+import dev.rafthttp.internal.protocol.UploadResponse.Status;
 import dev.rafthttp.internal.snapshot.SnapshotLimits;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
-import dev.rafthttp.internal.snapshot.UploadResponse;
-import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
-import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
-import dev.rafthttp.internal.snapshot.UploadResponse.Status;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.FileOperation;
 import dev.rafthttp.testkit.FileOperation.Kind;
@@ -202,7 +202,7 @@ class InboundUploadTest {
 
         assertThat(offerInTerm(receiver.sender, newTerm, 5, 100)).isInstanceOf(Accepted.class);
 
-        assertThat(request(other, partData(id, DATA.size(), DATA)) instanceof Rejected)
+        assertThat(request(other, partData(id, DATA.size(), DATA)) instanceof Rejection)
                 .isEqualTo(isObsolete);
         assertThat(pathOf(other.id(), group, index))
                 .as("until its space is needed")
@@ -384,7 +384,7 @@ class InboundUploadTest {
 
         receiver.environment.node().replace(PeerFixture.node(receiver.member.raft));
 
-        assertThat(request(new Complete(id, CONTENT.size(), digest(CONTENT)))).isInstanceOf(Rejected.class);
+        assertThat(request(new Complete(id, CONTENT.size(), digest(CONTENT)))).isInstanceOf(Rejection.class);
         assertThat(receiver.received).isEmpty();
         assertThat(offer(5, CONTENT.size()).offset()).isEqualTo(CONTENT.size());
     }
@@ -417,7 +417,7 @@ class InboundUploadTest {
         receiver.uploads.handle(receiver.sender, partData(blocked, 0, DATA), response -> {});
         threads.runAll();
 
-        assertThat(responses).hasSize(4).endsWith(Status.PENDING).noneMatch(Rejected.class::isInstance);
+        assertThat(responses).hasSize(4).endsWith(Status.PENDING).noneMatch(Rejection.class::isInstance);
         assertThat(receiver.received).containsExactly(DATA);
     }
 
@@ -653,7 +653,7 @@ class InboundUploadTest {
     private static void assertRejected(UploadResponse response, RejectionReason reason) {
         assertThat(response)
                 .isInstanceOfSatisfying(
-                        Rejected.class,
-                        rejected -> assertThat(rejected.rejection()).isEqualTo(reason));
+                        Rejection.class,
+                        rejected -> assertThat(rejected.reason()).isEqualTo(reason));
     }
 }

@@ -4,16 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.fixture.TestSnapshots;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
+import dev.rafthttp.internal.protocol.UploadResponse;
+import dev.rafthttp.internal.protocol.UploadResponse.Accepted;
+import dev.rafthttp.internal.protocol.UploadResponse.Status;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
-import dev.rafthttp.internal.snapshot.UploadResponse;
-import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
-import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
-import dev.rafthttp.internal.snapshot.UploadResponse.Status;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
 import java.io.IOException;
@@ -72,7 +72,7 @@ public class UploadsFuzzTest {
     }
 
     private static boolean isUnexpected(UploadResponse response) {
-        return response instanceof Rejected rejected && UNEXPECTED.contains(rejected.rejection());
+        return response instanceof Rejection rejected && UNEXPECTED.contains(rejected.reason());
     }
 
     /** Acts as the sender, and uses the responses to track which data the receiver should have stored. */

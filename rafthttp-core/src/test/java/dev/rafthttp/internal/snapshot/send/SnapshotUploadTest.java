@@ -18,17 +18,18 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.RejectionResponse;
+import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
+import dev.rafthttp.internal.protocol.UploadResponse;
 import dev.rafthttp.internal.snapshot.SnapshotLimits;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
-import dev.rafthttp.internal.snapshot.UploadResponse;
-import dev.rafthttp.internal.snapshot.UploadResponse.Rejected;
 import dev.rafthttp.internal.snapshot.receive.StagedSnapshot;
 import dev.rafthttp.internal.snapshot.receive.UploadFixture;
 import dev.rafthttp.internal.snapshot.send.SnapshotClient.Part;
@@ -96,7 +97,7 @@ class SnapshotUploadTest {
             requests++;
             if (unroutedRequests-- > 0) {
                 return receiver.member.scheduler.schedule(
-                        () -> outcome.unsupported(false, new PeerUnreachableException("404")), 1_000_000);
+                        () -> outcome.unsupported(false, PeerException.unreachable("404")), 1_000_000);
             }
             if (isAlwaysPending) {
                 return receiver.member.scheduler.schedule(
@@ -110,9 +111,9 @@ class SnapshotUploadTest {
             }
             Consumer<UploadResponse> responder = response -> {
                 if (losesResponse.test(request)) {
-                    outcome.failed(0, new PeerUnreachableException("reset"));
-                } else if (response instanceof Rejected rejected) {
-                    outcome.rejected(rejected.rejection(), new PeerUnreachableException(rejected.reason()));
+                    outcome.failed(0, PeerException.unreachable("reset"));
+                } else if (response instanceof Rejection rejected) {
+                    outcome.rejected(rejected.reason(), new PeerException(FailureReason.REJECTED, rejected.detail()));
                 } else {
                     outcome.responded(response);
                 }
@@ -130,7 +131,7 @@ class SnapshotUploadTest {
                 PartData data =
                         new PartData(part.id(), part.offset(), position.getAndAdd(piece.remaining()), piece, isLast);
                 receiver.uploads.handle(receiver.sender, data, response -> {
-                    if (isLast || response instanceof Rejected) {
+                    if (isLast || response instanceof Rejection) {
                         responder.accept(response);
                     } else {
                         then.run();
@@ -220,8 +221,8 @@ class SnapshotUploadTest {
             assertThat(responses.subList(0, 64)).hasOnlyElementsOfType(UploadResponse.Accepted.class);
             assertThat(responses.get(64))
                     .isInstanceOfSatisfying(
-                            Rejected.class,
-                            rejected -> assertThat(rejected.reason()).contains("too many recent uploads", "limit 64"));
+                            Rejection.class,
+                            rejected -> assertThat(rejected.detail()).contains("too many recent uploads", "limit 64"));
         }
     }
 
@@ -381,8 +382,7 @@ class SnapshotUploadTest {
     }
 
     private void failDial() {
-        peer.events()
-                .emit(new PeerEvent.DialFailed(StreamType.MESSAGE, new PeerUnreachableException("refused"), false));
+        peer.events().emit(new PeerEvent.DialFailed(StreamType.MESSAGE, PeerException.unreachable("refused"), false));
     }
 
     @Test
@@ -422,14 +422,16 @@ class SnapshotUploadTest {
     void shouldFailNewSnapshotOnlyWhenResponseToDialMeansThatPeerIsDown(
             int status, boolean isFromPeer, boolean isDown) {
         String cluster = receiver.environment.config().clusterId().toString();
-        RejectionResponse response = new RejectionResponse(
+        Rejection response = Rejection.parse(
                 receiver.environment.config().clusterId(),
                 status,
                 isFromPeer ? Map.of(Protocol.CLUSTER_ID, List.of(cluster)) : Map.of(),
                 "peer unreachable");
         peer.events()
                 .emit(new PeerEvent.DialFailed(
-                        StreamType.MESSAGE, new PeerUnreachableException("rejected", response), false));
+                        StreamType.MESSAGE,
+                        new PeerException(FailureReason.REJECTED, "rejected", new RejectedException(response)),
+                        false));
 
         send(1, data(1, 100));
         receiver.pass(ofSeconds(1));
@@ -585,7 +587,7 @@ class SnapshotUploadTest {
         intercepts = (part, outcome) -> {
             boolean isTooLarge = part.body().length() > 1_000_000;
             if (isTooLarge) {
-                outcome.failed(413, new PeerUnreachableException("too large"));
+                outcome.failed(413, PeerException.unreachable("too large"));
             }
             return isTooLarge;
         };
@@ -714,7 +716,7 @@ class SnapshotUploadTest {
                 receiver.uploads.handle(
                         receiver.sender,
                         new UploadRequest.Cancel(part.id()),
-                        deleted -> outcome.failed(502, new PeerUnreachableException("bad gateway")));
+                        deleted -> outcome.failed(502, PeerException.unreachable("bad gateway")));
             }
             return part.offset() > 0;
         };

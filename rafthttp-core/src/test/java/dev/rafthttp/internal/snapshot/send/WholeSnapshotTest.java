@@ -15,7 +15,7 @@ import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
-import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
@@ -136,7 +136,7 @@ class WholeSnapshotTest {
         pass(Duration.ZERO);
         assertThat(outcome).isNotDone();
 
-        poster.outcome(0).rejected(new PeerUnreachableException("its own cause"));
+        poster.outcome(0).rejected(PeerException.unreachable("its own cause"));
         pass(Duration.ZERO);
         assertFailed(outcome, "its own cause");
     }

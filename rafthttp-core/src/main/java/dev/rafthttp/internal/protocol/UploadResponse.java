@@ -1,10 +1,9 @@
-package dev.rafthttp.internal.snapshot;
+package dev.rafthttp.internal.protocol;
 
-import dev.rafthttp.internal.protocol.RejectionReason;
 import java.util.List;
 
-/** The response to an {@link UploadRequest}. */
-public sealed interface UploadResponse {
+/** The response to a request of a resumable upload. */
+public sealed interface UploadResponse permits UploadResponse.Accepted, UploadResponse.Status, Rejection {
     /**
      * Accepts an offer.
      *
@@ -23,7 +22,4 @@ public sealed interface UploadResponse {
         /** The receiver's node holds the snapshot, and the sender should repeat the completion to learn the outcome. */
         WAITING
     }
-
-    /** A rejection with a human-readable explanation. */
-    record Rejected(RejectionReason rejection, String reason) implements UploadResponse {}
 }

@@ -1,0 +1,24 @@
+package dev.rafthttp.internal.error;
+
+/** Why an exchange with a peer has failed. */
+public enum FailureReason {
+    /** The connection failed or timed out, or the peer closed it. */
+    UNREACHABLE,
+    /** The peer or a proxy responded with an error that may be temporary. */
+    REJECTED,
+    /** The peer's response or acknowledgement is malformed. */
+    INVALID_RESPONSE,
+    /** This member ended the exchange, because it was replaced or is no longer needed. */
+    CANCELED,
+    /** This member could not send, because of its own limits, settings or data. */
+    CANNOT_SEND,
+    /** The peer belongs to another cluster, or is not the member that was addressed. Permanent. */
+    WRONG_MEMBER,
+    /** The peer's version, dialect or checksum support is incompatible with this member's. Permanent. */
+    INCOMPATIBLE;
+
+    /** Returns whether a failure is a {@link PeerException} for this reason. */
+    public boolean matches(Throwable failure) {
+        return failure instanceof PeerException exception && exception.reason() == this;
+    }
+}

@@ -1,0 +1,40 @@
+package dev.rafthttp.internal.error;
+
+import dev.rafthttp.RaftTransportException;
+import org.jspecify.annotations.Nullable;
+
+/** The failure of a stream, post or snapshot, with its {@link FailureReason}. */
+public final class PeerException extends RaftTransportException {
+    private final FailureReason reason;
+
+    public PeerException(FailureReason reason, String message) {
+        super(message);
+        this.reason = reason;
+    }
+
+    public PeerException(FailureReason reason, String message, @Nullable Throwable cause) {
+        super(message, cause);
+        this.reason = reason;
+    }
+
+    public static PeerException unreachable(String message) {
+        return new PeerException(FailureReason.UNREACHABLE, message);
+    }
+
+    public static PeerException unreachable(String message, @Nullable Throwable cause) {
+        return new PeerException(FailureReason.UNREACHABLE, message, cause);
+    }
+
+    public static PeerException canceled(String message) {
+        return new PeerException(FailureReason.CANCELED, message);
+    }
+
+    public FailureReason reason() {
+        return reason;
+    }
+
+    @Override
+    public boolean isPermanent() {
+        return reason == FailureReason.WRONG_MEMBER || reason == FailureReason.INCOMPATIBLE;
+    }
+}
