@@ -7,7 +7,7 @@ module dev.rafthttp.client {
 
     exports dev.rafthttp.internal.client to
             dev.rafthttp.server;
-    exports dev.rafthttp.internal.runtime to
+    exports dev.rafthttp.internal.jetty to
             dev.rafthttp.admin,
             dev.rafthttp.dashboard,
             dev.rafthttp.server;

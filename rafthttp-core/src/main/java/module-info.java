@@ -51,9 +51,6 @@ module dev.rafthttp.core {
             dev.rafthttp.client,
             dev.rafthttp.microraft,
             dev.rafthttp.microraft.store;
-    exports dev.rafthttp.internal.link to
-            dev.rafthttp.client,
-            dev.rafthttp.server;
     exports dev.rafthttp.internal.log to
             dev.rafthttp.admin,
             dev.rafthttp.client,
@@ -80,6 +77,9 @@ module dev.rafthttp.core {
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.peer to
+            dev.rafthttp.client,
+            dev.rafthttp.server;
+    exports dev.rafthttp.internal.peer.context to
             dev.rafthttp.client,
             dev.rafthttp.server;
     exports dev.rafthttp.internal.peer.dial to

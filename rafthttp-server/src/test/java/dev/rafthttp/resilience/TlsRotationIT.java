@@ -43,7 +43,7 @@ class TlsRotationIT {
     /** A short stream renewal period, so that tests can rotate certificates often. */
     private static final Duration RENEWAL = Duration.ofMillis(400);
 
-    private final LogLines closed = LogLines.named("dev.rafthttp.internal.runtime.TrustSweep");
+    private final LogLines closed = LogLines.named("dev.rafthttp.internal.jetty.TrustSweep");
     private final LogLines reloads = LogLines.named("dev.rafthttp.internal.tls.TlsReloader");
     private final LogLines streams = LogLines.named("dev.rafthttp.internal.peer.dial.StreamDialer");
     private final LogLines rejections = LogLines.named("dev.rafthttp.internal.server");

@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.config.Timers;
-import dev.rafthttp.internal.link.PeerEnvironment;
+import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;

@@ -15,7 +15,7 @@ import dev.rafthttp.fixture.ManualRepeats;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.TestCa.Issued;
 import dev.rafthttp.internal.client.connector.ClientTls;
-import dev.rafthttp.internal.runtime.TransportRuntime;
+import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.testkit.LogLines;

@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.node.RelayHooks;
-import dev.rafthttp.internal.runtime.TransportRuntime;
 import java.time.Duration;
 import java.util.List;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;

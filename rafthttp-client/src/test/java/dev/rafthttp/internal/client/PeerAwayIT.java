@@ -9,7 +9,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
-import dev.rafthttp.internal.link.PeerEnvironment;
+import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import dev.rafthttp.internal.snapshot.send.SnapshotRateLimiter;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.LogLines;

@@ -7,7 +7,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.runtime.TransportRuntime;
+import dev.rafthttp.internal.jetty.TransportRuntime;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import org.eclipse.jetty.client.HttpClient;

@@ -18,7 +18,7 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.PeerException;
-import dev.rafthttp.internal.runtime.TransportRuntime;
+import dev.rafthttp.internal.jetty.TransportRuntime;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;

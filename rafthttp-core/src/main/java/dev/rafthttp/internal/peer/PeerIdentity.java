@@ -2,7 +2,7 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.concurrent.Mailbox;
-import dev.rafthttp.internal.link.RestartDetector;
+import dev.rafthttp.internal.health.RestartDetector;
 import dev.rafthttp.internal.peer.receive.DuplicateMemberDetector;
 import dev.rafthttp.internal.peer.receive.StreamOrigin;
 import dev.rafthttp.internal.peer.send.Pipeline;

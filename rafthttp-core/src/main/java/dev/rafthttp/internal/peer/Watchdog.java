@@ -5,8 +5,8 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.events.InternalEvent;
-import dev.rafthttp.internal.link.PeerEnvironment;
-import dev.rafthttp.internal.link.PeerEvents;
+import dev.rafthttp.internal.peer.context.PeerEnvironment;
+import dev.rafthttp.internal.peer.context.PeerEvents;
 import dev.rafthttp.internal.peer.receive.InboundLane;
 import dev.rafthttp.internal.peer.send.StreamWriter;
 

@@ -3,7 +3,7 @@
  * threads and time are injected.
  *
  * <p>Dependencies point one way: the peer creates the dialers in {@code dial} and the lanes in {@code send} and
- * {@code receive}. The dialers use the lanes, and the two directions share only {@code internal.link}.
+ * {@code receive}. The dialers use the lanes, and the two directions share only {@code context}.
  */
 @NullMarked
 package dev.rafthttp.internal.peer;

@@ -5,7 +5,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.concurrent.Mailbox;
-import dev.rafthttp.internal.link.RestartDetector;
+import dev.rafthttp.internal.health.RestartDetector;
 import dev.rafthttp.internal.node.LocalNode.Attachment;
 import dev.rafthttp.internal.peer.dial.DialTarget;
 import dev.rafthttp.internal.peer.receive.InboundLane;

@@ -2,7 +2,7 @@ package dev.rafthttp.internal.simulation;
 
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.error.CorruptFrameException;
-import dev.rafthttp.internal.link.StreamSink;
+import dev.rafthttp.internal.peer.context.StreamSink;
 import dev.rafthttp.internal.peer.receive.InboundStream;
 import dev.rafthttp.internal.peer.receive.StreamReceiver;
 import dev.rafthttp.internal.protocol.Incarnation;

@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.http;
 
-import dev.rafthttp.internal.runtime.TurnLimitedEndPoint;
+import dev.rafthttp.internal.jetty.TurnLimitedEndPoint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;

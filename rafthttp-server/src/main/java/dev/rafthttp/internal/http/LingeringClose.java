@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.http;
 
-import dev.rafthttp.internal.runtime.ContentReader;
+import dev.rafthttp.internal.jetty.ContentReader;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.http;
 
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.runtime.ReloadingTls;
+import dev.rafthttp.internal.jetty.ReloadingTls;
 import dev.rafthttp.internal.tls.TlsReloader;
 import java.util.Optional;
 import java.util.concurrent.Executor;

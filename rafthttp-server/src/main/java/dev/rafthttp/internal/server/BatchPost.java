@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import dev.rafthttp.internal.peer.receive.BatchReceiver;
 import dev.rafthttp.internal.protocol.Acknowledgement;
 import dev.rafthttp.internal.protocol.Batch;

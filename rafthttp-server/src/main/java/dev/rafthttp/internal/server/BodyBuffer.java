@@ -2,13 +2,13 @@ package dev.rafthttp.internal.server;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.rafthttp.internal.link.PeerEnvironment;
+import dev.rafthttp.internal.jetty.ContentReader;
+import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.memory.Quota;
+import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.runtime.ContentReader;
-import dev.rafthttp.internal.runtime.MinDataRate;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;

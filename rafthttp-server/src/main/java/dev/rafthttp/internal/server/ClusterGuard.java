@@ -4,8 +4,8 @@ import static dev.rafthttp.internal.log.LogText.quoted;
 
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
+import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;

@@ -2,8 +2,8 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerException;
-import dev.rafthttp.internal.link.StreamSink;
-import dev.rafthttp.internal.link.StreamSink.WriteCompletion;
+import dev.rafthttp.internal.peer.context.StreamSink;
+import dev.rafthttp.internal.peer.context.StreamSink.WriteCompletion;
 import dev.rafthttp.internal.protocol.Incarnation;
 import jakarta.servlet.AsyncContext;
 import java.nio.ByteBuffer;

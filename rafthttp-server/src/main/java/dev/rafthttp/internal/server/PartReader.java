@@ -1,11 +1,11 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.UploadResponse;
-import dev.rafthttp.internal.runtime.ContentReader;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.Queue;

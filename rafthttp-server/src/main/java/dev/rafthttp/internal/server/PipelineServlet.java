@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.concurrent.LimitedExecutor;
-import dev.rafthttp.internal.link.PeerEnvironment;
+import dev.rafthttp.internal.jetty.ContentReader;
+import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import dev.rafthttp.internal.protocol.RejectedException;
-import dev.rafthttp.internal.runtime.ContentReader;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;

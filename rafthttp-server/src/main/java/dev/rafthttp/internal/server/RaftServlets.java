@@ -2,9 +2,9 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.http.ClientTrust;
-import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.peer.PeerRegistry;
+import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.snapshot.receive.Uploads;
 import dev.rafthttp.internal.tls.TlsReloader;

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.receive.InboundStream;
-import dev.rafthttp.internal.runtime.ContentReader;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;

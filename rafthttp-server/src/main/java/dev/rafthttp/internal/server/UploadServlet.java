@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.link.PeerEnvironment;
 import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.Rejection;

@@ -3,7 +3,7 @@ package dev.rafthttp.internal.http;
 import static dev.rafthttp.internal.http.FairConnectorTest.ANY_PORT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.internal.runtime.FallbackPool;
+import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.testkit.RawConnection;
 import java.net.URI;
 import org.eclipse.jetty.server.HttpConnectionFactory;

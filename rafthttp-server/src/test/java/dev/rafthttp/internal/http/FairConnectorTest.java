@@ -3,7 +3,7 @@ package dev.rafthttp.internal.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.internal.runtime.FallbackPool;
+import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;

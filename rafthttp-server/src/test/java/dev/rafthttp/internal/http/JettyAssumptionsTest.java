@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.runtime.FallbackPool;
+import dev.rafthttp.internal.jetty.FallbackPool;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

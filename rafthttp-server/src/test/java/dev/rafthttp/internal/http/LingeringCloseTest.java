@@ -3,7 +3,7 @@ package dev.rafthttp.internal.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.internal.runtime.ContentReader;
+import dev.rafthttp.internal.jetty.ContentReader;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;

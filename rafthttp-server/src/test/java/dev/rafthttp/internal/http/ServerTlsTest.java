@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.VirtualScheduler;
-import dev.rafthttp.internal.runtime.FallbackPool;
+import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.internal.server.connector.PeerConnectors;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsReloader;

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.internal.http.UnauthenticatedExecutor.Client;
-import dev.rafthttp.internal.runtime.FallbackPool;
+import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.testkit.ManualExecutor;
 import java.util.ArrayList;
 import java.util.List;

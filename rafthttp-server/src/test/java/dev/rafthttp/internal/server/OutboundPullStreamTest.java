@@ -2,7 +2,7 @@ package dev.rafthttp.internal.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.internal.link.StreamSink;
+import dev.rafthttp.internal.peer.context.StreamSink;
 import dev.rafthttp.testkit.Stubs;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;

@@ -3,11 +3,11 @@ package dev.rafthttp.internal.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.AccessLimits;
+import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.runtime.MinDataRate;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;

@@ -10,7 +10,9 @@ import static dev.rafthttp.system.ShippedModule.CLASSES;
 import static dev.rafthttp.system.ShippedModule.in;
 
 import dev.rafthttp.internal.client.PeerManager;
+import dev.rafthttp.internal.concurrent.WriteScheduler;
 import dev.rafthttp.internal.health.RaftReports;
+import dev.rafthttp.internal.net.UrlPicker;
 import dev.rafthttp.internal.node.LocalNode;
 import dev.rafthttp.internal.protocol.Acknowledgement;
 import dev.rafthttp.internal.protocol.Batch;
@@ -54,7 +56,6 @@ class DependenciesTest {
                 .dependOnClassesThat(resideInAnyPackage(
                                 "dev.rafthttp.internal.client..",
                                 "dev.rafthttp.internal.health..",
-                                "dev.rafthttp.internal.link..",
                                 "dev.rafthttp.internal.peer..",
                                 "dev.rafthttp.internal.server..",
                                 "dev.rafthttp.internal.snapshot..",
@@ -65,7 +66,9 @@ class DependenciesTest {
                                 Extensions.class,
                                 Incarnation.class,
                                 LocalNode.class,
-                                StreamLimits.class))
+                                StreamLimits.class,
+                                UrlPicker.class,
+                                WriteScheduler.class))
                         .and(not(belongToAnyOf(
                                 TransportInternals.class,
                                 TransportObserver.class,

@@ -1,9 +1,9 @@
 package dev.rafthttp.sidecar.session;
 
+import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.memory.ArrayPool;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;
-import dev.rafthttp.internal.runtime.SharedBufferPool;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.io.RetainableByteBuffer;
 

@@ -1,6 +1,6 @@
 package dev.rafthttp.sidecar.session;
 
-import static dev.rafthttp.internal.runtime.SharedBufferPool.MAX_BUFFER_BYTES;
+import static dev.rafthttp.internal.jetty.SharedBufferPool.MAX_BUFFER_BYTES;
 import static dev.rafthttp.sidecar.session.TransferBuffers.LARGE_BYTES;
 import static dev.rafthttp.sidecar.session.TransferBuffers.MAX_LARGE;
 import static org.assertj.core.api.Assertions.assertThat;

@@ -16,7 +16,7 @@ import dev.rafthttp.admin.http.ReaderLimit;
 import dev.rafthttp.admin.http.SnapshotRateApi;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.tap.Tap;
-import dev.rafthttp.internal.runtime.FallbackPool;
+import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.prometheus.metrics.model.registry.Collector;
 import java.io.IOException;

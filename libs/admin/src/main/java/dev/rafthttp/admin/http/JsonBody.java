@@ -5,7 +5,7 @@ import com.google.gson.JsonObject;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.StrictJson;
-import dev.rafthttp.internal.runtime.ContentReader;
+import dev.rafthttp.internal.jetty.ContentReader;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;

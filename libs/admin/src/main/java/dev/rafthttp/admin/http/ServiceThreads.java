@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.internal.runtime.FallbackPool;
+import dev.rafthttp.internal.jetty.FallbackPool;
 
 /**
  * Creates the thread pool of an {@link ApiServer}, which a sidecar shares with its transport. The server manages the

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.admin.config.ApiHost;
 import dev.rafthttp.admin.config.ApiSettings;
-import dev.rafthttp.internal.runtime.FallbackPool;
+import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.RawConnection;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.client.connector;
 
-import dev.rafthttp.internal.runtime.SharedBufferPool;
+import dev.rafthttp.internal.jetty.SharedBufferPool;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;

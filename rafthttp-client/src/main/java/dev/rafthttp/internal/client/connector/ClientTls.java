@@ -2,9 +2,9 @@ package dev.rafthttp.internal.client.connector;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.config.TransportConfig.TlsContext;
+import dev.rafthttp.internal.jetty.ReloadingTls;
+import dev.rafthttp.internal.jetty.TrustSweep;
 import dev.rafthttp.internal.peer.dial.Connector;
-import dev.rafthttp.internal.runtime.ReloadingTls;
-import dev.rafthttp.internal.runtime.TrustSweep;
 import dev.rafthttp.internal.tls.CertificateCheck;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsReloader;

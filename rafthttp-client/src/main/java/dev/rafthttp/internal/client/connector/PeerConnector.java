@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.client.connector;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.jetty.TurnLimitedEndPoint;
 import dev.rafthttp.internal.net.SelfConnection;
-import dev.rafthttp.internal.runtime.TurnLimitedEndPoint;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;

@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.peer.dial;
 
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.link.DialedStream;
 import java.net.URI;
 import java.util.OptionalLong;
 import java.util.function.Consumer;

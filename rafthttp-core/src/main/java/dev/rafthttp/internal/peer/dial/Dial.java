@@ -5,7 +5,6 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.error.PeerException;
-import dev.rafthttp.internal.link.DialedStream;
 import java.net.URI;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -4,7 +4,7 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.internal.concurrent.Backoff;
 import dev.rafthttp.internal.concurrent.Clock;
 import dev.rafthttp.internal.config.Timers;
-import dev.rafthttp.internal.link.PeerEnvironment;
+import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import java.util.Locale;
 import java.util.random.RandomGenerator;
 

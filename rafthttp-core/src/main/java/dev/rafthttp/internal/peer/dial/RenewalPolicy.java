@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.peer.dial;
 
 import dev.rafthttp.internal.concurrent.Backoff;
-import dev.rafthttp.internal.link.PeerEnvironment;
+import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import java.net.URI;
 import java.util.List;
 import java.util.Set;

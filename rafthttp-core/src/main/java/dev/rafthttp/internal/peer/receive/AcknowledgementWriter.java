@@ -5,7 +5,7 @@ import dev.rafthttp.internal.concurrent.Clock;
 import dev.rafthttp.internal.concurrent.Flusher;
 import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.link.StreamSink;
+import dev.rafthttp.internal.peer.context.StreamSink;
 import dev.rafthttp.internal.protocol.Acknowledgement;
 import dev.rafthttp.internal.protocol.Extensions;
 import java.io.IOException;

@@ -2,9 +2,9 @@ package dev.rafthttp.internal.peer.send;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.events.InternalEvent;
-import dev.rafthttp.internal.link.PeerEvents;
-import dev.rafthttp.internal.link.PendingEvents;
 import dev.rafthttp.internal.log.Failures;
+import dev.rafthttp.internal.peer.context.PeerEvents;
+import dev.rafthttp.internal.peer.context.PendingEvents;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;

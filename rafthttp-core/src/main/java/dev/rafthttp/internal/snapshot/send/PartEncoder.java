@@ -2,7 +2,7 @@ package dev.rafthttp.internal.snapshot.send;
 
 import dev.rafthttp.internal.codec.BlockEncoder;
 import dev.rafthttp.internal.codec.CompressionPolicy;
-import dev.rafthttp.internal.link.PeerEnvironment;
+import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import dev.rafthttp.internal.snapshot.UploadDigest;
 import dev.rafthttp.spi.Compression;
 import java.io.IOException;

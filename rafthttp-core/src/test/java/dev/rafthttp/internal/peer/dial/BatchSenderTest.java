@@ -9,7 +9,6 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerException;
-import dev.rafthttp.internal.link.DialedStream;
 import dev.rafthttp.internal.peer.PeerHarness;
 import dev.rafthttp.internal.protocol.Acknowledgement;
 import dev.rafthttp.internal.protocol.Batch;

@@ -18,7 +18,7 @@ import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.PeerException;
-import dev.rafthttp.internal.link.UrlPicker;
+import dev.rafthttp.internal.net.UrlPicker;
 import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.queue.QueuedMessage;

@@ -9,7 +9,7 @@ import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.http.ServerTls;
 import dev.rafthttp.internal.http.UnauthenticatedExecutor;
-import dev.rafthttp.internal.runtime.TrustSweep;
+import dev.rafthttp.internal.jetty.TrustSweep;
 import dev.rafthttp.internal.tls.TlsReloader;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -44,7 +44,7 @@ class KubeCaRenewalIT {
 
     private final KubeManifests manifests = KubeManifests.of(KubeManifests.OVERLAYS.resolve("tls"));
     private final LogLines reloads = LogLines.named("dev.rafthttp.internal.tls.TlsReloader");
-    private final LogLines distrusted = LogLines.named("dev.rafthttp.internal.runtime.TrustSweep");
+    private final LogLines distrusted = LogLines.named("dev.rafthttp.internal.jetty.TrustSweep");
     private final TestCa ca = new TestCa("rafthttp-peers");
 
     /** The data of each object in the API server, by kind and name. */

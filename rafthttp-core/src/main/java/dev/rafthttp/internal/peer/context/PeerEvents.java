@@ -1,0 +1,189 @@
+package dev.rafthttp.internal.peer.context;
+
+import dev.rafthttp.Dialect;
+import dev.rafthttp.Direction;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.concurrent.Scheduler;
+import dev.rafthttp.internal.concurrent.Stages;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.error.PeerException;
+import dev.rafthttp.internal.events.InternalEvent;
+import dev.rafthttp.internal.events.InternalListener;
+import dev.rafthttp.internal.events.Listeners;
+import dev.rafthttp.internal.health.PeerHealth;
+import dev.rafthttp.internal.health.PeerLog;
+import dev.rafthttp.internal.health.RaftReports;
+import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
+import dev.rafthttp.spi.PeerListener;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.slf4j.event.Level;
+
+/**
+ * Passes each event of one peer to its consumers, in this order: {@link PeerStats}, {@link PeerHealth}, {@link
+ * PeerLog}, the listeners and {@link RaftReports}. The class that detects an event emits it once, and each consumer
+ * decides what it means. A consumer's conclusion, such as that the peer is inactive, is another event.
+ *
+ * <p>Emit an event only after the state change that it announces. {@link PendingEvents} defers events until then.
+ *
+ * <p>Thread-safe. Events are consumed on the emitting thread, which must not hold a lock. No method blocks or throws.
+ */
+public final class PeerEvents {
+    private final MemberId local;
+    private final MemberId peer;
+    private final PeerStats stats;
+    private final PeerHealth health;
+    private final InternalListener listeners;
+
+    /** The consumers that do not contribute to the status. */
+    private final List<InternalListener> observers;
+
+    /** Keyed by identity, because Raft may send an equal snapshot again while the first is still queued. */
+    private final Map<Envelope, SnapshotResult> snapshots = Collections.synchronizedMap(new IdentityHashMap<>(1));
+
+    /** Lets the consumers emit events. */
+    private final InternalListener emitter = new InternalListener() {
+        @Override
+        public void onEvent(PeerEvent event) {
+            emit(event);
+        }
+
+        @Override
+        public void onEvent(InternalEvent event) {
+            emit(event);
+        }
+    };
+
+    /**
+     * @param dialect determines which member dials the peer's streams
+     * @param outageLevel WARN, or DEBUG if the application logs outages itself
+     */
+    public PeerEvents(
+            TransportConfig config,
+            MemberId peer,
+            Dialect dialect,
+            Listeners listeners,
+            RaftReports reports,
+            Scheduler scheduler,
+            Level outageLevel) {
+        Direction dialed = dialect == Dialect.PUSH ? Direction.OUTBOUND : Direction.INBOUND;
+        this.local = config.memberId();
+        this.peer = peer;
+        this.stats = new PeerStats(scheduler, emitter);
+        this.health = new PeerHealth(config, dialed, scheduler, stats::received, this::emit);
+        PeerLog log = new PeerLog(local, peer, health, scheduler, outageLevel);
+        this.listeners = listeners.forPeer(peer);
+        this.observers = List.of(log, this.listeners, reports.forPeer(peer, health, emitter), new Results());
+    }
+
+    /** Attaches a result to a MsgSnap that is about to be queued. */
+    public void track(Envelope snapshot, SnapshotResult result) {
+        snapshots.put(snapshot, result);
+    }
+
+    /** Moves a MsgSnap's result, if it has one, to the envelope with which its outcome will be reported. */
+    public void retrack(Envelope snapshot, Envelope replacement) {
+        SnapshotResult result = snapshots.remove(snapshot);
+        if (result != null) {
+            snapshots.put(replacement, result);
+        }
+    }
+
+    /** Returns the result that is {@linkplain #track attached} to a MsgSnap, until its outcome is reported. */
+    public Optional<SnapshotResult> resultOf(Envelope snapshot) {
+        return Optional.ofNullable(snapshots.get(snapshot));
+    }
+
+    /** Completes the tracked results. */
+    private final class Results implements InternalListener {
+        @Override
+        public void onEvent(PeerEvent event) {}
+
+        @Override
+        public void onEvent(InternalEvent event) {
+            if (event instanceof InternalEvent.SnapshotReported report) {
+                SnapshotResult result = snapshots.remove(report.snapshot());
+                if (result != null) {
+                    Stages.complete(
+                            result.outcome(),
+                            report.failure().map(PeerException::unreachable).orElse(null));
+                }
+            }
+        }
+    }
+
+    public void emit(PeerEvent event) {
+        emitAll(List.of(consumer -> consumer.onEvent(event)), () -> {});
+    }
+
+    public void emit(InternalEvent event) {
+        emitAll(List.of(consumer -> consumer.onEvent(event)), () -> {});
+    }
+
+    void emitAll(List<Consumer<InternalListener>> events, Runnable onCounted) {
+        events.forEach(event -> event.accept(stats));
+        onCounted.run();
+        events.forEach(event -> event.accept(health));
+        events.forEach(observers::forEach);
+    }
+
+    /** Emits {@link PeerListener#sent}, without locking or allocating. */
+    public void sent(Lane lane, MessageType type, int messages, long bytes) {
+        stats.sent(lane, type, messages, bytes);
+        listeners.sent(lane, type, messages, bytes);
+    }
+
+    /** Emits {@link PeerListener#received}, without locking or allocating. */
+    public void received(Lane lane, MessageType type, int messages, long bytes) {
+        stats.received(lane, type, messages, bytes);
+        listeners.received(lane, type, messages, bytes);
+    }
+
+    /** Emits the arrival of a valid message, if it is a MsgSnap. */
+    public void arrived(Envelope envelope) {
+        if (envelope.message().getType() == MessageType.MsgSnap) {
+            emit(new InternalEvent.SnapshotArrived(envelope));
+        }
+    }
+
+    /** Emits the drop of an outbound message. */
+    public void dropped(Lane lane, Envelope envelope, DropReason reason) {
+        emit(new PeerEvent.Dropped(Direction.OUTBOUND, lane, envelope, reason, ""));
+    }
+
+    /** Emits the drop of an inbound message. */
+    public void droppedReceived(Lane lane, Envelope envelope, DropReason reason) {
+        emit(new PeerEvent.Dropped(Direction.INBOUND, lane, envelope, reason, ""));
+    }
+
+    /** Returns the event for an outbound message that exceeds the peer's size limit, or this member's. */
+    public PeerEvent tooLarge(Lane lane, Envelope envelope, int limit, boolean isPeersLimit) {
+        Message m = envelope.message();
+        String detail = "the size limit on member " + (isPeersLimit ? peer : local) + " is " + limit
+                + " bytes (--max-message-bytes, or maxMessageBytes in Java)"
+                + (m.getType() == MessageType.MsgSnap ? "; send the snapshot data separately with sendSnapshot" : "");
+        return new PeerEvent.Dropped(Direction.OUTBOUND, lane, envelope, DropReason.TOO_LARGE, detail);
+    }
+
+    public MemberId peer() {
+        return peer;
+    }
+
+    public PeerStats stats() {
+        return stats;
+    }
+
+    public PeerHealth health() {
+        return health;
+    }
+}
