@@ -14,12 +14,10 @@ import dev.rafthttp.internal.concurrent.LimitedExecutor;
 import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
-import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.node.RaftNode;
-import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.Optional;
 import java.util.Set;
@@ -194,7 +192,6 @@ public final class RaftReports {
                 if (drop.group() == Envelope.NO_GROUP) {
                     nextCause.set(drop.reason());
                 }
-                ended(drop.envelope(), drop.error());
                 lost(drop.lane(), drop.group(), drop.reason());
             } else if (event instanceof PeerEvent.DialFailed dial) {
                 checkRemoved(dial.cause());
@@ -215,13 +212,11 @@ public final class RaftReports {
         public void onEvent(InternalEvent event) {
             if (event instanceof InternalEvent.DroppedByPeer drop) {
                 lost(drop.group(), DropReason.BACKLOG_FULL);
-            } else if (event instanceof InternalEvent.Posted post) {
+            } else if (event instanceof InternalEvent.Posted) {
                 inOutage = false;
-                ended(post.envelope(), null);
             } else if (event instanceof InternalEvent.PostFailed post) {
                 checkRemoved(post.cause());
                 if (post.inDoubt()) {
-                    ended(post.envelope(), Failures.brief(post.cause()));
                     lost(Lane.PIPELINE, post.envelope().group(), DropReason.UNREACHABLE);
                 }
             } else if (event instanceof InternalEvent.Silent) {
@@ -237,12 +232,6 @@ public final class RaftReports {
         private void checkRemoved(Throwable cause) {
             if (cause instanceof RemovedMemberException notice) {
                 removed(notice);
-            }
-        }
-
-        private void ended(Envelope envelope, @Nullable String failure) {
-            if (envelope.message().getType() == MessageType.MsgSnap) {
-                events.onEvent(new InternalEvent.SnapshotReported(envelope, Optional.ofNullable(failure)));
             }
         }
 

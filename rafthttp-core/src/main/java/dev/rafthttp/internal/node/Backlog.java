@@ -44,9 +44,9 @@ final class Backlog {
         this.queue = new MessageQueue(budget, maxFlowMessages, clock, this::dropped);
     }
 
-    private void dropped(Envelope envelope, DropReason reason) {
+    private void dropped(QueuedMessage message, DropReason reason) {
         boolean isFull = reason == DropReason.QUEUE_FULL || reason == DropReason.MEMORY_LIMIT;
-        handler.dropped(envelope, isFull ? DropReason.BACKLOG_FULL : reason);
+        handler.dropped(message.envelope(), isFull ? DropReason.BACKLOG_FULL : reason);
     }
 
     /** Queues a message. Returns false if it was dropped instead. */

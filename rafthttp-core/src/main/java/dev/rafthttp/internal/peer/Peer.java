@@ -31,6 +31,7 @@ import dev.rafthttp.internal.peer.send.StreamWriter;
 import dev.rafthttp.internal.protocol.StreamLimits;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
+import dev.rafthttp.internal.queue.SnapshotResult;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
@@ -151,17 +152,27 @@ public final class Peer {
         flush(envelope);
     }
 
+    /** Sends a MsgSnap like any other message. Its lane completes the result. */
+    public void send(Envelope snapshot, SnapshotResult result) {
+        enqueue(new QueuedMessage(snapshot, result));
+        flush(snapshot);
+    }
+
     /**
      * Queues a message. A message for a stream is not written until the next {@link #flush}.
      *
      * @return false if the message was dropped, in which case the drop has already been counted and reported
      */
     public boolean enqueue(Envelope envelope) {
-        QueuedMessage queued = new QueuedMessage(envelope);
+        return enqueue(new QueuedMessage(envelope));
+    }
+
+    private boolean enqueue(QueuedMessage queued) {
+        Envelope envelope = queued.envelope();
         Lane lane = pick(envelope, queued.size());
         DropReason rejected = rejection(envelope, lane, queued.size());
         if (rejected != null) {
-            drop(envelope, lane, rejected);
+            drop(queued, lane, rejected);
             return false;
         }
         return lane == Lane.PIPELINE ? pipeline.offer(queued) : writer(lane).offer(queued);
@@ -263,13 +274,13 @@ public final class Peer {
         return lane == Lane.PIPELINE ? Math.min(own, streams.peerLimits().maxMessageBytes()) : own;
     }
 
-    private void drop(Envelope envelope, Lane lane, DropReason reason) {
+    private void drop(QueuedMessage queued, Lane lane, DropReason reason) {
         if (reason == DropReason.TOO_LARGE) {
             int limit = maxBytes(lane);
             boolean isPeersLimit = limit < environment.config().maxMessageBytes();
-            events.emit(events.tooLarge(lane, envelope, limit, isPeersLimit));
+            events.dropped(events.tooLarge(lane, queued.envelope(), limit, isPeersLimit), queued.result());
         } else {
-            events.dropped(lane, envelope, reason);
+            events.dropped(lane, queued, reason);
         }
     }
 

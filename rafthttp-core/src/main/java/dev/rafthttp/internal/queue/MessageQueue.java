@@ -53,7 +53,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     private final MemoryBudget budget;
     private final int maxFlowMessages;
     private final LongSupplier clock;
-    private final BiConsumer<Envelope, DropReason> onDrop;
+    private final BiConsumer<QueuedMessage, DropReason> onDrop;
 
     @GuardedBy("this") private final FairQueue queue;
 
@@ -87,7 +87,10 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
      *     block
      */
     public MessageQueue(
-            MemoryBudget budget, int maxFlowMessages, LongSupplier clock, BiConsumer<Envelope, DropReason> onDrop) {
+            MemoryBudget budget,
+            int maxFlowMessages,
+            LongSupplier clock,
+            BiConsumer<QueuedMessage, DropReason> onDrop) {
         this.budget = budget;
         this.maxFlowMessages = maxFlowMessages;
         this.clock = clock;
@@ -108,7 +111,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
             }
         }
         if (reason != null) {
-            onDrop.accept(message.envelope(), reason);
+            onDrop.accept(message, reason);
             return false;
         }
         return !budget.enforce(message.bytes) || !isDropped(message);
@@ -157,7 +160,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
                 return message.backpressure == null ? RaftCallback.ACCEPTED : message.backpressure;
             }
         }
-        onDrop.accept(message.envelope(), reason);
+        onDrop.accept(message, reason);
         return RaftCallback.ACCEPTED;
     }
 
@@ -396,12 +399,12 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
      *
      * @return the action that resumes their sources, which the caller must run
      */
-    public Runnable discard(Consumer<Envelope> dropped) {
+    public Runnable discard(Consumer<QueuedMessage> dropped) {
         synchronized (this) {
             resets++;
         }
         List<QueuedMessage> removed = remove(FairQueue::drain);
-        removed.forEach(message -> dropped.accept(message.envelope()));
+        removed.forEach(dropped);
         return () -> removed.forEach(message -> resumeSource(message, null));
     }
 
@@ -430,7 +433,7 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
 
     private void report(List<QueuedMessage> dropped, DropReason reason, @Nullable Throwable failure) {
         for (QueuedMessage message : dropped) {
-            onDrop.accept(message.envelope(), reason);
+            onDrop.accept(message, reason);
             resumeSource(message, failure);
         }
     }

@@ -13,6 +13,7 @@ public final class QueuedMessage {
     private static final int OVERHEAD_BYTES = 128;
 
     private final Envelope envelope;
+    private final SnapshotResult result;
     private final int size;
 
     // Guarded by the queue's lock.
@@ -27,8 +28,13 @@ public final class QueuedMessage {
     @Nullable QueuedMessage next;
 
     public QueuedMessage(Envelope envelope) {
+        this(envelope, SnapshotResult.NONE);
+    }
+
+    public QueuedMessage(Envelope envelope, SnapshotResult result) {
         long heapBytes = MessageSize.heapBytes(envelope.message());
         this.envelope = envelope;
+        this.result = result;
         this.size = MessageSize.of(envelope.message(), heapBytes);
         this.bytes = heapBytes + OVERHEAD_BYTES + FrameBuffer.copiedBesideOriginal(envelope.message());
     }
@@ -44,6 +50,10 @@ public final class QueuedMessage {
 
     public Envelope envelope() {
         return envelope;
+    }
+
+    public SnapshotResult result() {
+        return result;
     }
 
     /** Returns the {@linkplain MessageSize size} that is compared against the message size limit. */

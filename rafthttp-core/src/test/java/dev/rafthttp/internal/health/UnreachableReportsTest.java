@@ -14,6 +14,7 @@ import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.peer.context.PeerEvents;
 import dev.rafthttp.internal.peer.context.PendingEvents;
+import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.spi.PeerEvent;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -25,7 +26,7 @@ class UnreachableReportsTest {
     private final PeerEvents events = new RecordingStats(fixture).path;
 
     private void loseMessage() {
-        events.dropped(Lane.MESSAGE, Envelope.of(TestMessages.heartbeat(1)), DropReason.STREAM_LOST);
+        events.dropped(Lane.MESSAGE, new QueuedMessage(Envelope.of(TestMessages.heartbeat(1))), DropReason.STREAM_LOST);
     }
 
     private void failDial() {

@@ -49,7 +49,8 @@ final class NodeQueue {
         this.messages = new MessageQueue(budget, maxMessages, System::nanoTime, this::dropped);
     }
 
-    private void dropped(Envelope envelope, DropReason reason) {
+    private void dropped(QueuedMessage message, DropReason reason) {
+        Envelope envelope = message.envelope();
         if (reason == DropReason.CLOSED) {
             counters.discarded.increment();
         } else if (envelope.group() != Envelope.NO_GROUP) {

@@ -7,25 +7,21 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.concurrent.Scheduler;
-import dev.rafthttp.internal.concurrent.Stages;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.events.Listeners;
 import dev.rafthttp.internal.health.PeerHealth;
 import dev.rafthttp.internal.health.PeerLog;
 import dev.rafthttp.internal.health.RaftReports;
+import dev.rafthttp.internal.queue.QueuedMessage;
+import dev.rafthttp.internal.queue.SnapshotResult;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
-import java.util.Collections;
-import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.function.Consumer;
 import org.slf4j.event.Level;
 
@@ -47,9 +43,6 @@ public final class PeerEvents {
 
     /** The consumers that do not contribute to the status. */
     private final List<InternalListener> observers;
-
-    /** Keyed by identity, because Raft may send an equal snapshot again while the first is still queued. */
-    private final Map<Envelope, SnapshotResult> snapshots = Collections.synchronizedMap(new IdentityHashMap<>(1));
 
     /** Lets the consumers emit events. */
     private final InternalListener emitter = new InternalListener() {
@@ -83,43 +76,7 @@ public final class PeerEvents {
         this.health = new PeerHealth(config, dialed, scheduler, stats::received, this::emit);
         PeerLog log = new PeerLog(local, peer, health, scheduler, outageLevel);
         this.listeners = listeners.forPeer(peer);
-        this.observers = List.of(log, this.listeners, reports.forPeer(peer, health, emitter), new Results());
-    }
-
-    /** Attaches a result to a MsgSnap that is about to be queued. */
-    public void track(Envelope snapshot, SnapshotResult result) {
-        snapshots.put(snapshot, result);
-    }
-
-    /** Moves a MsgSnap's result, if it has one, to the envelope with which its outcome will be reported. */
-    public void retrack(Envelope snapshot, Envelope replacement) {
-        SnapshotResult result = snapshots.remove(snapshot);
-        if (result != null) {
-            snapshots.put(replacement, result);
-        }
-    }
-
-    /** Returns the result that is {@linkplain #track attached} to a MsgSnap, until its outcome is reported. */
-    public Optional<SnapshotResult> resultOf(Envelope snapshot) {
-        return Optional.ofNullable(snapshots.get(snapshot));
-    }
-
-    /** Completes the tracked results. */
-    private final class Results implements InternalListener {
-        @Override
-        public void onEvent(PeerEvent event) {}
-
-        @Override
-        public void onEvent(InternalEvent event) {
-            if (event instanceof InternalEvent.SnapshotReported report) {
-                SnapshotResult result = snapshots.remove(report.snapshot());
-                if (result != null) {
-                    Stages.complete(
-                            result.outcome(),
-                            report.failure().map(PeerException::unreachable).orElse(null));
-                }
-            }
-        }
+        this.observers = List.of(log, this.listeners, reports.forPeer(peer, health, emitter));
     }
 
     public void emit(PeerEvent event) {
@@ -157,8 +114,15 @@ public final class PeerEvents {
     }
 
     /** Emits the drop of an outbound message. */
-    public void dropped(Lane lane, Envelope envelope, DropReason reason) {
-        emit(new PeerEvent.Dropped(Direction.OUTBOUND, lane, envelope, reason, ""));
+    public void dropped(Lane lane, QueuedMessage message, DropReason reason) {
+        dropped(new PeerEvent.Dropped(Direction.OUTBOUND, lane, message.envelope(), reason, ""), message.result());
+    }
+
+    /** Emits the drop of an outbound message, and fails it if it is a snapshot. */
+    public void dropped(PeerEvent.Dropped drop, SnapshotResult result) {
+        PendingEvents pending = new PendingEvents(this);
+        pending.dropped(drop, result);
+        pending.emit();
     }
 
     /** Emits the drop of an inbound message. */
@@ -167,7 +131,7 @@ public final class PeerEvents {
     }
 
     /** Returns the event for an outbound message that exceeds the peer's size limit, or this member's. */
-    public PeerEvent tooLarge(Lane lane, Envelope envelope, int limit, boolean isPeersLimit) {
+    public PeerEvent.Dropped tooLarge(Lane lane, Envelope envelope, int limit, boolean isPeersLimit) {
         Message m = envelope.message();
         String detail = "the size limit on member " + (isPeersLimit ? peer : local) + " is " + limit
                 + " bytes (--max-message-bytes, or maxMessageBytes in Java)"

@@ -6,24 +6,32 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.protocol.Rejection;
+import dev.rafthttp.internal.queue.QueuedMessage;
+import dev.rafthttp.internal.queue.SnapshotResult;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
  * Collects the events of a state change that has several steps, and emits them when it is complete. The peer's counters
  * and health include all of them before a listener or Raft learns of the first.
  *
+ * <p>An event that ends a MsgSnap is followed by the snapshot's report to Raft.
+ *
  * <p>Not thread-safe: it belongs to the owner of the changing state, which may reuse it.
  */
 public final class PendingEvents {
     private final PeerEvents events;
     private List<Consumer<InternalListener>> pending = new ArrayList<>();
+    private List<Runnable> completions = new ArrayList<>();
 
     public PendingEvents(PeerEvents events) {
         this.events = events;
@@ -38,8 +46,35 @@ public final class PendingEvents {
     }
 
     /** Adds the drop of an outbound message. */
-    public void dropped(Lane lane, Envelope envelope, DropReason reason) {
-        add(new PeerEvent.Dropped(Direction.OUTBOUND, lane, envelope, reason, ""));
+    public void dropped(Lane lane, QueuedMessage message, DropReason reason) {
+        dropped(new PeerEvent.Dropped(Direction.OUTBOUND, lane, message.envelope(), reason, ""), message.result());
+    }
+
+    /** Adds the drop of an outbound message, and fails it if it is a snapshot. */
+    public void dropped(PeerEvent.Dropped drop, SnapshotResult result) {
+        add(drop);
+        if (drop.type() == MessageType.MsgSnap) {
+            snapshotEnded(drop.envelope(), result, Optional.of(drop.error()));
+        }
+    }
+
+    /** Adds the report of a snapshot. Its result is completed once the events have been emitted. */
+    public void snapshotEnded(Envelope snapshot, SnapshotResult result, Optional<String> failure) {
+        reportIfSnapshot(snapshot, failure);
+        completions.add(
+                () -> result.complete(failure.map(PeerException::unreachable).orElse(null)));
+    }
+
+    private void reportIfSnapshot(Envelope envelope, Optional<String> failure) {
+        if (envelope.message().getType() == MessageType.MsgSnap) {
+            add(new InternalEvent.SnapshotReported(envelope, failure));
+        }
+    }
+
+    /** Adds the success of a post or upload. */
+    public void posted(Envelope envelope, long dataBytes) {
+        add(new InternalEvent.Posted(envelope, dataBytes));
+        reportIfSnapshot(envelope, Optional.empty());
     }
 
     /** Adds an error response to a post or upload. The message is dropped only if the peer itself rejected it. */
@@ -60,13 +95,16 @@ public final class PendingEvents {
     }
 
     private void addLoss(InternalEvent.PostFailed post, DropReason reason) {
+        String detail = Failures.brief(post.cause());
         if (post.inDoubt()) {
             add(new PeerEvent.InDoubt(Lane.PIPELINE, 1));
             add(post);
+            reportIfSnapshot(post.envelope(), Optional.of(detail));
         } else {
+            var drop = new PeerEvent.Dropped(Direction.OUTBOUND, Lane.PIPELINE, post.envelope(), reason, detail);
             add(post);
-            String detail = Failures.brief(post.cause());
-            add(new PeerEvent.Dropped(Direction.OUTBOUND, Lane.PIPELINE, post.envelope(), reason, detail));
+            add(drop);
+            reportIfSnapshot(post.envelope(), Optional.of(drop.error()));
         }
     }
 
@@ -86,7 +124,10 @@ public final class PendingEvents {
             return;
         }
         List<Consumer<InternalListener>> all = pending;
+        List<Runnable> results = completions;
         pending = new ArrayList<>();
+        completions = new ArrayList<>();
         events.emitAll(all, updateInFlight);
+        results.forEach(Runnable::run);
     }
 }

@@ -24,6 +24,7 @@ import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.protocol.StreamLimits;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
+import dev.rafthttp.internal.queue.SnapshotResult;
 import dev.rafthttp.internal.stats.MessageCounter;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -188,7 +189,7 @@ public final class OutboundStream {
         this.sent = new MessageCounter(type.lane(), events::sent);
         this.groups = extensions.hasGroups() ? new GroupEncoder(encoder, limits.groupSlots()) : null;
         this.peerMaxBytes = limits.maxMessageBytes();
-        this.snapshots = new UnackedSnapshots(config.memory().maxTrackedGroups(), events, pending);
+        this.snapshots = new UnackedSnapshots(config.memory().maxTrackedGroups(), pending);
     }
 
     /** Marks the stream as attached and starts its timeouts. */
@@ -325,7 +326,7 @@ public final class OutboundStream {
             }
         } finally {
             // Unprocessed messages remain in the list only if the encoder has thrown an exception.
-            messages.subList(next, messages.size()).forEach(lost -> drop(lost.envelope(), DropReason.STREAM_LOST));
+            messages.subList(next, messages.size()).forEach(lost -> drop(lost, DropReason.STREAM_LOST));
         }
     }
 
@@ -336,18 +337,18 @@ public final class OutboundStream {
     private void encodeOrDrop(QueuedMessage message) {
         Envelope envelope = message.envelope();
         if (groups == null && envelope.group() != Envelope.NO_GROUP) {
-            drop(envelope, DropReason.GROUPS_UNSUPPORTED);
+            drop(message, DropReason.GROUPS_UNSUPPORTED);
         } else if (message.size() > peerMaxBytes) {
-            pending.add(events.tooLarge(type.lane(), envelope, peerMaxBytes, true));
+            pending.dropped(events.tooLarge(type.lane(), envelope, peerMaxBytes, true), message.result());
         } else if (envelope.message().getType() == MessageType.MsgSnap && snapshots.isFull()) {
-            drop(envelope, DropReason.QUEUE_FULL);
+            drop(message, DropReason.QUEUE_FULL);
         } else {
-            encode(envelope);
+            encode(envelope, message.result());
         }
     }
 
-    private void drop(Envelope envelope, DropReason reason) {
-        pending.dropped(type.lane(), envelope, reason);
+    private void drop(QueuedMessage message, DropReason reason) {
+        pending.dropped(type.lane(), message, reason);
     }
 
     private void releaseDequeued() {
@@ -358,13 +359,13 @@ public final class OutboundStream {
         }
     }
 
-    private void encode(Envelope envelope) {
+    private void encode(Envelope envelope, SnapshotResult result) {
         Message message = envelope.message();
         if (bufferedMessages++ == 0) {
             heartbeats.recordMessages(clock.nanoTime());
         }
         if (message.getType() == MessageType.MsgSnap) {
-            snapshots.add(envelope, counters.sent() + bufferedMessages);
+            snapshots.add(envelope, result, counters.sent() + bufferedMessages);
         }
         long before = frames.size();
         try {

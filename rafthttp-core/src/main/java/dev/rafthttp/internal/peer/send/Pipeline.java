@@ -12,7 +12,6 @@ import dev.rafthttp.internal.concurrent.Invariants;
 import dev.rafthttp.internal.concurrent.IoThread;
 import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.net.UrlPicker;
 import dev.rafthttp.internal.peer.context.PeerEvents;
@@ -20,6 +19,7 @@ import dev.rafthttp.internal.peer.context.PendingEvents;
 import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
+import dev.rafthttp.internal.queue.SnapshotResult;
 import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -66,7 +66,7 @@ public final class Pipeline {
                 config.memory(),
                 config.capacities().pipelineQueue(),
                 clock::nanoTime,
-                (envelope, reason) -> events.dropped(Lane.PIPELINE, envelope, reason));
+                (message, reason) -> events.dropped(Lane.PIPELINE, message, reason));
         this.maxInFlight = config.capacities().pipelineInFlight();
         this.poster = poster;
         this.urls = urls;
@@ -142,18 +142,17 @@ public final class Pipeline {
     }
 
     /** Lists a posted MsgSnap in the peer's status, and lets its sender follow and cancel the post. */
-    private SnapshotMeter trackSnapshot(Envelope snapshot, CompletableFuture<Throwable> aborted) {
+    private SnapshotMeter trackSnapshot(
+            Envelope snapshot, SnapshotResult result, CompletableFuture<Throwable> aborted) {
         SnapshotMetadata metadata = snapshot.message().getSnapshot().getMetadata();
         SnapshotMeter meter = events.stats()
                 .newSnapshotMeter(Direction.OUTBOUND, snapshot.group(), metadata.getTerm(), metadata.getIndex());
         meter.setTotal(snapshot.message().getSerializedSize());
         meter.resumed(0);
-        events.resultOf(snapshot).ifPresent(result -> {
-            meter.observe(result.onProgress());
-            result.outcome().exceptionally(cause -> {
-                aborted.complete(cause);
-                return null;
-            });
+        meter.observe(result.onProgress());
+        result.outcome().exceptionally(cause -> {
+            aborted.complete(cause);
+            return null;
         });
         return meter;
     }
@@ -164,6 +163,7 @@ public final class Pipeline {
         private final MessageQueue.Dequeued dequeued;
         private final Envelope envelope;
         private final Message message;
+        private final SnapshotResult result;
         private final boolean isBulk;
         private final URI url;
         private final CompletableFuture<Throwable> aborted;
@@ -176,13 +176,15 @@ public final class Pipeline {
         private boolean ended;
 
         Post(MessageQueue.Dequeued dequeued, URI url, CompletableFuture<Throwable> aborted) {
-            this.envelope = dequeued.takeMessages().get(0).envelope();
+            QueuedMessage queued = dequeued.takeMessages().get(0);
+            this.envelope = queued.envelope();
+            this.result = queued.result();
             this.dequeued = dequeued;
             this.message = envelope.message();
             this.isBulk = QueuedMessage.isBulk(envelope);
             this.url = url;
             this.aborted = aborted;
-            this.meter = message.getType() == MessageType.MsgSnap ? trackSnapshot(envelope, aborted) : null;
+            this.meter = message.getType() == MessageType.MsgSnap ? trackSnapshot(envelope, result, aborted) : null;
         }
 
         @Override
@@ -215,12 +217,12 @@ public final class Pipeline {
 
         @Override
         public void delivered() {
-            end(() -> pending.add(new InternalEvent.Posted(envelope, 0)));
+            end(null, () -> pending.posted(envelope, 0));
         }
 
         @Override
         public void rejected(RaftTransportException cause) {
-            end(() -> {
+            end(cause, () -> {
                 urls.unreachable(url);
                 pending.postRejected(envelope, 0, cause);
                 if (Rejection.behind(cause).filter(Rejection::isUnavailable).isPresent()) {
@@ -231,7 +233,7 @@ public final class Pipeline {
 
         @Override
         public void failed(Throwable cause) {
-            end(() -> {
+            end(cause, () -> {
                 urls.unreachable(url);
                 pending.postFailed(envelope, 0, begun, cause);
                 dropQueued();
@@ -244,7 +246,7 @@ public final class Pipeline {
                     .run();
         }
 
-        private void end(Runnable outcome) {
+        private void end(@Nullable Throwable failure, Runnable outcome) {
             mailbox.execute(() -> {
                 if (!ended) {
                     ended = true;
@@ -260,6 +262,7 @@ public final class Pipeline {
                     } finally {
                         flusher.signal();
                         pending.emit(inFlight::decrementAndGet);
+                        result.complete(failure);
                     }
                 }
             });

@@ -3,7 +3,6 @@ package dev.rafthttp.internal.peer.send;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
-import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.StreamType;
@@ -221,7 +220,7 @@ public final class StreamWriter {
         if (transition.queued == Queued.DISCARD) {
             addressee = null;
             DropReason reason = state == State.CLOSED ? DropReason.CLOSED : DropReason.STREAM_LOST;
-            resumeSources = queue.discard(envelope -> pending.dropped(lane, envelope, reason));
+            resumeSources = queue.discard(message -> pending.dropped(lane, message, reason));
         }
         pending.emit(() -> inFlight = current == null ? 0 : current.inFlight());
         // Resume the sources last, because a listener may close them in response to the events.
@@ -492,8 +491,8 @@ public final class StreamWriter {
         return backpressure;
     }
 
-    private void dropped(Envelope envelope, DropReason reason) {
-        events.dropped(lane, envelope, reason);
+    private void dropped(QueuedMessage message, DropReason reason) {
+        events.dropped(lane, message, reason);
         if (reason == DropReason.UNREACHABLE) {
             onStreamNeeded.run();
         }

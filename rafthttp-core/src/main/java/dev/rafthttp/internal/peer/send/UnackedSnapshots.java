@@ -1,10 +1,9 @@
 package dev.rafthttp.internal.peer.send;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.log.Failures;
-import dev.rafthttp.internal.peer.context.PeerEvents;
 import dev.rafthttp.internal.peer.context.PendingEvents;
+import dev.rafthttp.internal.queue.SnapshotResult;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
@@ -18,14 +17,12 @@ import java.util.Queue;
 final class UnackedSnapshots {
     private final Queue<Unacked> oldestFirst = new ArrayDeque<>();
     private final long limit;
-    private final PeerEvents events;
     private final PendingEvents pending;
 
-    private record Unacked(Envelope envelope, long number) {}
+    private record Unacked(Envelope envelope, SnapshotResult result, long number) {}
 
-    UnackedSnapshots(long limit, PeerEvents events, PendingEvents pending) {
+    UnackedSnapshots(long limit, PendingEvents pending) {
         this.limit = limit;
-        this.events = events;
         this.pending = pending;
     }
 
@@ -35,10 +32,8 @@ final class UnackedSnapshots {
     }
 
     /** @param number the message's one-based position in the stream */
-    void add(Envelope snapshot, long number) {
-        Envelope summary = withoutData(snapshot);
-        events.retrack(snapshot, summary);
-        oldestFirst.add(new Unacked(summary, number));
+    void add(Envelope snapshot, SnapshotResult result, long number) {
+        oldestFirst.add(new Unacked(withoutData(snapshot), result, number));
     }
 
     /**
@@ -46,19 +41,18 @@ final class UnackedSnapshots {
      * messages were rejected, so if there are new rejections, all of these snapshots are reported as failed.
      */
     void reportUpTo(long number, boolean hasRejections) {
+        Optional<String> failure =
+                hasRejections ? Optional.of("the peer rejected one or more messages on the stream") : Optional.empty();
         while (!oldestFirst.isEmpty() && oldestFirst.element().number <= number) {
-            pending.add(new InternalEvent.SnapshotReported(
-                    oldestFirst.remove().envelope,
-                    hasRejections
-                            ? Optional.of("the peer rejected one or more messages on the stream")
-                            : Optional.empty()));
+            Unacked acknowledged = oldestFirst.remove();
+            pending.snapshotEnded(acknowledged.envelope, acknowledged.result, failure);
         }
     }
 
     /** Reports the remaining snapshots as failed, because the stream has ended. */
     void reportLost(Throwable cause) {
-        oldestFirst.forEach(unacked ->
-                pending.add(new InternalEvent.SnapshotReported(unacked.envelope, Optional.of(Failures.brief(cause)))));
+        oldestFirst.forEach(
+                lost -> pending.snapshotEnded(lost.envelope, lost.result, Optional.of(Failures.brief(cause))));
     }
 
     /**

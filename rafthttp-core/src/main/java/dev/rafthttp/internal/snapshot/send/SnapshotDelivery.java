@@ -10,7 +10,6 @@ import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.error.PeerException;
-import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.MessageSize;
@@ -19,6 +18,8 @@ import dev.rafthttp.internal.net.UrlPicker;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.context.PeerEvents;
 import dev.rafthttp.internal.peer.context.PendingEvents;
+import dev.rafthttp.internal.queue.QueuedMessage;
+import dev.rafthttp.internal.queue.SnapshotResult;
 import dev.rafthttp.internal.snapshot.SnapshotLimits;
 import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.raftpb.Message;
@@ -69,8 +70,10 @@ public final class SnapshotDelivery {
             Envelope snapshot = new Envelope(peer.id(), group, m);
             String detail = String.valueOf(outage.get().getMessage());
             peer.events()
-                    .emit(new PeerEvent.Dropped(
-                            Direction.OUTBOUND, Lane.PIPELINE, snapshot, DropReason.UNREACHABLE, detail));
+                    .dropped(
+                            new PeerEvent.Dropped(
+                                    Direction.OUTBOUND, Lane.PIPELINE, snapshot, DropReason.UNREACHABLE, detail),
+                            SnapshotResult.NONE);
             throw outage.get();
         }
         if (reason == null) {
@@ -79,11 +82,11 @@ public final class SnapshotDelivery {
                 charge.reserve(MessageSize.heapBytes(m) + m.getSerializedSize());
                 return new SnapshotDelivery(group, m, peer, charge);
             } catch (MemoryLimitException e) {
-                peer.events().dropped(Lane.PIPELINE, new Envelope(peer.id(), group, m), DropReason.MEMORY_LIMIT);
+                peer.events().dropped(Lane.PIPELINE, new QueuedMessage(new Envelope(peer.id(), group, m)), DropReason.MEMORY_LIMIT);
                 throw new MemoryLimitException("cannot send snapshot to peer " + peer.id() + ": " + e.getMessage());
             }
         }
-        peer.events().dropped(Lane.PIPELINE, new Envelope(peer.id(), group, m), reason);
+        peer.events().dropped(Lane.PIPELINE, new QueuedMessage(new Envelope(peer.id(), group, m)), reason);
         String problem = "cannot send snapshot to peer " + peer.id() + ": ";
         throw switch (reason) {
             case TOO_LARGE ->
@@ -208,7 +211,7 @@ public final class SnapshotDelivery {
 
     /** Records that the peer has stored the data and its Raft node has accepted the message. */
     public void delivered() {
-        end(true, pending -> pending.add(new InternalEvent.Posted(envelope, dataBytes)));
+        end(true, pending -> pending.posted(envelope, dataBytes));
     }
 
     /** Records an error response from the peer or a proxy. */
@@ -229,9 +232,9 @@ public final class SnapshotDelivery {
 
     /** Records that this member has dropped the snapshot, through no fault of the peer. */
     void dropped(DropReason reason, RaftTransportException cause) {
-        PeerEvent drop =
+        PeerEvent.Dropped drop =
                 new PeerEvent.Dropped(Direction.OUTBOUND, Lane.PIPELINE, envelope, reason, Failures.brief(cause));
-        end(false, pending -> pending.add(drop));
+        end(false, pending -> pending.dropped(drop, SnapshotResult.NONE));
     }
 
     /**

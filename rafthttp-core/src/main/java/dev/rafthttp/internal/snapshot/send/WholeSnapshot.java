@@ -11,7 +11,7 @@ import dev.rafthttp.internal.io.Buffers;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.context.PeerEnvironment;
-import dev.rafthttp.internal.peer.context.SnapshotResult;
+import dev.rafthttp.internal.queue.SnapshotResult;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -80,9 +80,7 @@ final class WholeSnapshot implements SnapshotTransfer {
             drop(DropReason.MEMORY_LIMIT, e);
         }
         if (delivery.withdraw()) {
-            Envelope whole = new Envelope(snapshot.peer(), snapshot.group(), message.build());
-            peer.events().track(whole, result);
-            peer.send(whole);
+            peer.send(new Envelope(snapshot.peer(), snapshot.group(), message.build()), result);
         }
     }
 
