@@ -9,7 +9,7 @@ import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.context.PeerEnvironment;
+import dev.rafthttp.internal.peer.send.Poster;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
@@ -23,8 +23,6 @@ import dev.rafthttp.internal.snapshot.UploadRequest.ToUpload;
 import dev.rafthttp.internal.snapshot.send.BodyWriter;
 import dev.rafthttp.internal.snapshot.send.SnapshotClient;
 import dev.rafthttp.internal.snapshot.send.SnapshotClient.Part;
-import dev.rafthttp.internal.snapshot.send.SnapshotDelivery;
-import dev.rafthttp.internal.snapshot.send.SnapshotTransfer;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
@@ -43,14 +41,14 @@ final class HttpSnapshots implements SnapshotClient {
     private static final Set<Integer> UNSUPPORTED =
             Set.of(HttpStatus.NOT_FOUND_404, HttpStatus.METHOD_NOT_ALLOWED_405, HttpStatus.NOT_IMPLEMENTED_501);
 
-    private final PeerEnvironment environment;
+    private final HttpPoster poster;
     private final HttpClient http;
     private final RequestHeaders headers;
     private final Peer peer;
     private final MemberId peerId;
 
-    HttpSnapshots(PeerEnvironment environment, HttpClient http, RequestHeaders headers, Peer peer) {
-        this.environment = environment;
+    HttpSnapshots(HttpPoster poster, HttpClient http, RequestHeaders headers, Peer peer) {
+        this.poster = poster;
         this.http = http;
         this.headers = headers;
         this.peer = peer;
@@ -63,12 +61,8 @@ final class HttpSnapshots implements SnapshotClient {
     }
 
     @Override
-    public SnapshotTransfer post(BodyWriter body, SnapshotDelivery delivery) {
-        // WIRE: omit "Expect: 100-continue". If Go's server rejects a request with that header partway through the
-        // body, it does not drain the rest of the body. The connection is then reset, and the response is lost.
-        Request request =
-                headers.preparePost(http.newRequest(delivery.url()), peer).path(Protocol.SNAPSHOT_PATH);
-        return new OutboundSnapshot(environment, peerId, body, delivery, request);
+    public void post(URI url, BodyWriter body, Poster.Outcome outcome) {
+        poster.postSnapshot(url, body, outcome);
     }
 
     @Override

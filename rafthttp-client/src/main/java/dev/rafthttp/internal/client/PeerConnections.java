@@ -33,7 +33,7 @@ final class PeerConnections {
 
     private final SourceAddress source;
     private final WrongAddresses wrongAddresses;
-    private final Poster poster;
+    private final HttpPoster poster;
     private final Peer peer;
     private final Dialers dialers;
     private final Prober prober;
@@ -71,7 +71,7 @@ final class PeerConnections {
         dialers = peer.newDialers(new HttpConnector(environment, http, headers, peer));
         prober = new Prober(environment, http, peer, dialers::isMisdirected);
         snapshots = new SnapshotSender(
-                environment, peer, snapshotRateLimiter, new HttpSnapshots(environment, http, headers, peer));
+                environment, peer, snapshotRateLimiter, new HttpSnapshots(poster, http, headers, peer));
     }
 
     Peer peer() {

@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.eclipse.jetty.client.AsyncRequestContent;
 import org.eclipse.jetty.client.ByteBufferRequestContent;
 import org.eclipse.jetty.client.Request;
@@ -32,11 +33,18 @@ final class RequestBodies {
     /** A body that is written while the request is in flight. */
     static final class Streamed extends AsyncRequestContent implements BodyWriter.Sink {
         private final long length;
+        private final LongConsumer onPause;
 
         /** @param length in bytes, or -1 if unknown */
         Streamed(String contentType, long length) {
+            this(contentType, length, nanos -> {});
+        }
+
+        /** @param onPause implements {@link #paused} */
+        Streamed(String contentType, long length, LongConsumer onPause) {
             super(contentType);
             this.length = length;
+            this.onPause = onPause;
         }
 
         @Override
@@ -47,7 +55,16 @@ final class RequestBodies {
         @Override
         public void write(ByteBuffer piece, boolean isLast, Runnable then) {
             // A write failure also fails the exchange, which reports it.
-            write(isLast, piece, Callback.from(Callback.InvocationType.NON_BLOCKING, then, cause -> {}));
+            write(false, piece, Callback.from(Callback.InvocationType.NON_BLOCKING, then, cause -> {}));
+            if (isLast) {
+                // An idle connection retains its last buffer, as explained above.
+                write(true, BufferUtil.EMPTY_BUFFER, Callback.NOOP);
+            }
+        }
+
+        @Override
+        public void paused(long nanos) {
+            onPause.accept(nanos);
         }
     }
 }

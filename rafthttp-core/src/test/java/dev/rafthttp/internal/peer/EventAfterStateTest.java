@@ -18,6 +18,7 @@ import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import dev.rafthttp.internal.peer.send.OutboundStream;
 import dev.rafthttp.internal.protocol.StreamLimits;
+import dev.rafthttp.internal.queue.SnapshotResult;
 import dev.rafthttp.internal.snapshot.send.SnapshotDelivery;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
@@ -150,8 +151,7 @@ class EventAfterStateTest {
     void shouldCountOutcomeBeforeSnapshotEnded() {
         observe(PeerEvent.SnapshotEnded.class, Lane.PIPELINE);
 
-        SnapshotDelivery.begin(
-                        peer, Envelope.NO_GROUP, message(MessageType.MsgSnap).message(), 0, 0)
+        SnapshotDelivery.begin(peer, message(MessageType.MsgSnap), SnapshotResult.NONE, 0, 0)
                 .failed(CUT);
 
         assertEmptyAfterOneDrop(DropReason.UNREACHABLE);

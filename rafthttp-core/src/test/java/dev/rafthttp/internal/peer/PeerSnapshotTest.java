@@ -22,6 +22,7 @@ import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.protocol.Extensions;
+import dev.rafthttp.internal.queue.SnapshotResult;
 import dev.rafthttp.internal.snapshot.SnapshotLimits;
 import dev.rafthttp.internal.snapshot.send.SnapshotDelivery;
 import dev.rafthttp.raftpb.Message;
@@ -41,7 +42,7 @@ class PeerSnapshotTest {
 
     @Test
     void shouldReportSuccessOnceWhenDelivered() {
-        SnapshotDelivery delivery = SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, 0, 0);
+        SnapshotDelivery delivery = begin(SNAPSHOT, 0);
         delivery.wrote(1000);
         delivery.wrote(24);
         assertThat(harness.raft.snapshots()).isEmpty();
@@ -83,17 +84,17 @@ class PeerSnapshotTest {
     @Test
     void shouldCountEveryOutcomeOnPipelineLane() {
         PeerException rejection = PeerException.unreachable("disk full");
-        SnapshotDelivery delivered = SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, 0, 0);
+        SnapshotDelivery delivered = begin(SNAPSHOT, 0);
         delivered.begun();
         delivered.begun();
         delivered.delivered();
-        SnapshotDelivery rejected = SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, 0, 0);
+        SnapshotDelivery rejected = begin(SNAPSHOT, 0);
         rejected.begun();
         rejected.rejected(rejection);
-        SnapshotDelivery broken = SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, 0, 0);
+        SnapshotDelivery broken = begin(SNAPSHOT, 0);
         broken.begun();
         broken.failed(RESET);
-        SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, 0, 0).failed(RESET);
+        begin(SNAPSHOT, 0).failed(RESET);
         harness.settle();
 
         LaneStatus pipeline = harness.status(Lane.PIPELINE);
@@ -109,7 +110,7 @@ class PeerSnapshotTest {
 
     @Test
     void shouldReportFailureAndUnreachableOnceWhenTransferFails() {
-        SnapshotDelivery delivery = SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, 0, 0);
+        SnapshotDelivery delivery = begin(SNAPSHOT, 0);
 
         delivery.failed(RESET);
         delivery.failed(RESET);
@@ -128,7 +129,7 @@ class PeerSnapshotTest {
     void shouldReportRemovalFromSnapshotResponse() {
         RemovedMemberException removed = new RemovedMemberException(MemberId.parse("2"), "removed");
 
-        SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, 0, 0).rejected(removed);
+        begin(SNAPSHOT, 0).rejected(removed);
         harness.settle();
 
         assertThat(harness.raft.removals()).containsExactly(removed);
@@ -139,7 +140,7 @@ class PeerSnapshotTest {
     void shouldReportFailureWhenPeerIsRemoved() {
         harness.peer.close();
 
-        assertThatThrownBy(() -> SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, 0, 0))
+        assertThatThrownBy(() -> begin(SNAPSHOT, 0))
                 .matches(FailureReason.CANCELED::matches)
                 .hasMessage("cannot send snapshot to peer 2: it has been removed or closed");
 
@@ -152,7 +153,7 @@ class PeerSnapshotTest {
                 .setContext(ByteString.copyFrom(new byte[1 << 10]))
                 .build();
 
-        assertThatThrownBy(() -> SnapshotDelivery.begin(harness.peer, 0, large, 0, 0))
+        assertThatThrownBy(() -> begin(large, 0))
                 .isInstanceOf(FrameTooLargeException.class)
                 .hasMessage("cannot send snapshot to peer 2: message of " + large.getSerializedSize()
                         + " bytes (excluding data) exceeds the limit of 1024 bytes");
@@ -162,13 +163,17 @@ class PeerSnapshotTest {
 
     @Test
     void shouldReportFailureWhenTooManySnapshotsAreInFlight() {
-        SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, SnapshotLimits.MAX_PER_GROUP - 1, 0);
+        begin(SNAPSHOT, SnapshotLimits.MAX_PER_GROUP - 1);
 
-        assertThatThrownBy(() -> SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, SnapshotLimits.MAX_PER_GROUP, 0))
+        assertThatThrownBy(() -> begin(SNAPSHOT, SnapshotLimits.MAX_PER_GROUP))
                 .matches(FailureReason.CANNOT_SEND::matches)
                 .hasMessage("cannot send snapshot to peer 2: limit of 8 concurrent snapshots reached");
 
         assertDropped(DropReason.QUEUE_FULL);
+    }
+
+    private SnapshotDelivery begin(Message message, int inGroup) {
+        return SnapshotDelivery.begin(harness.peer, new Envelope(ID, 0, message), SnapshotResult.NONE, inGroup, 0);
     }
 
     private void assertDropped(DropReason reason) {
@@ -181,7 +186,7 @@ class PeerSnapshotTest {
 
     @Test
     void shouldReportFailureOnceWhenTransferFailsAfterRemoval() {
-        SnapshotDelivery delivery = SnapshotDelivery.begin(harness.peer, 0, SNAPSHOT, 0, 0);
+        SnapshotDelivery delivery = begin(SNAPSHOT, 0);
         harness.peer.close();
 
         delivery.failed(RESET);

@@ -2,13 +2,13 @@ package dev.rafthttp.internal.simulation;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.fixture.TestSnapshots;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.receive.RequestId;
+import dev.rafthttp.internal.peer.send.Poster;
 import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.UploadResponse;
@@ -18,14 +18,10 @@ import dev.rafthttp.internal.snapshot.receive.Uploads;
 import dev.rafthttp.internal.snapshot.send.BodyWriter;
 import dev.rafthttp.internal.snapshot.send.SnapshotClient;
 import dev.rafthttp.internal.snapshot.send.SnapshotClient.Part;
-import dev.rafthttp.internal.snapshot.send.SnapshotDelivery;
-import dev.rafthttp.internal.snapshot.send.SnapshotTransfer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
@@ -194,22 +190,10 @@ final class SnapshotRequests implements SnapshotClient {
 
     /** A stub for etcd's single-request snapshot transfer. The real implementation is in other modules. */
     @Override
-    public SnapshotTransfer post(BodyWriter body, SnapshotDelivery delivery) {
-        CompletableFuture<Void> outcome = new CompletableFuture<>();
-        return new SnapshotTransfer() {
-            @Override
-            public CompletionStage<Void> send() {
-                client.host.schedule(
-                        () -> end(PeerException.unreachable("the single post has ended")),
-                        world.random.nextLong(200 * World.MILLIS));
-                return outcome;
-            }
-
-            @Override
-            public void end(RaftTransportException cause) {
-                delivery.failed(cause);
-                outcome.completeExceptionally(cause);
-            }
-        };
+    public void post(URI url, BodyWriter body, Poster.Outcome outcome) {
+        outcome.abortable(outcome::failed);
+        client.host.schedule(
+                () -> outcome.failed(new IOException("the single post has ended")),
+                world.random.nextLong(200 * World.MILLIS));
     }
 }

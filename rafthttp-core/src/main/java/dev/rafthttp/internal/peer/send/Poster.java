@@ -31,6 +31,9 @@ public interface Poster {
         /** Called when the body of a MsgSnap begins to wait this long for the snapshot rate limit. */
         default void paused(long nanos) {}
 
+        /** Called when the whole body has been written. */
+        default void written() {}
+
         /** Called when the peer's Raft node has accepted the message. */
         void delivered();
 

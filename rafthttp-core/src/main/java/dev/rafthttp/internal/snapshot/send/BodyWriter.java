@@ -1,16 +1,18 @@
 package dev.rafthttp.internal.snapshot.send;
 
 import dev.rafthttp.internal.concurrent.Scheduler;
+import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import java.nio.ByteBuffer;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /**
- * Streams a range of a snapshot's content into one request body, within the rate limit. Used for upload parts and for
- * etcd's single request. Thread-safe; the tasks of the {@link SourceReader} own the state.
+ * Writes one request body within the snapshot rate limit: a MsgSnap that contains its data, etcd's single request, or a
+ * part of an upload. Thread-safe; each read or write starts the next, so they never overlap.
  */
 public final class BodyWriter {
 
-    /** The maximum size of one read, and therefore of a block. It is the most that a block can hold. */
+    /** The maximum size of one read and of the content in one write. It is the most that a block can hold. */
     static final int BUFFER_BYTES = 128 << 10;
 
     /** The request body. */
@@ -18,53 +20,72 @@ public final class BodyWriter {
 
         /** Writes without blocking, and runs {@code then} if the write succeeds. */
         void write(ByteBuffer piece, boolean isLast, Runnable then);
+
+        /** Called when the next write begins to wait this long for the rate limit. */
+        default void paused(long nanos) {}
+    }
+
+    /** Supplies the body. */
+    interface Source {
+
+        /** Reads the chunk at a position of the content, on an executor. A failure ends the transfer instead. */
+        void read(long position, Consumer<Chunk> then);
+
+        /** Called before each write, with its size and the share of the content that it carries. */
+        default void writing(int bodyBytes, long contentBytes) {}
+
+        default void close() {}
+    }
+
+    /** @param bytes the encoding of {@code contentBytes} bytes of content. Valid until the next read */
+    record Chunk(ByteBuffer bytes, int contentBytes) {
+        /** Returns content that is sent as it is. */
+        static Chunk of(ByteBuffer content) {
+            return new Chunk(content.slice(), content.remaining());
+        }
     }
 
     private final Scheduler scheduler;
-    private final Pacer pacer;
-    private final SnapshotDelivery delivery;
-    private final SnapshotContent content;
-    private final long from;
+    private final Executor executor;
+    private final SnapshotRateLimiter rate;
+    private final Source source;
     private final long to;
-    private final @Nullable PartEncoder encoder;
-    private final ByteBuffer buffer;
+    private final long length;
 
-    private ByteBuffer unwritten = ByteBuffer.allocate(0);
-
-    /** The offset of the buffer in the content. */
-    private long bufferOffset;
+    private Chunk chunk = Chunk.of(ByteBuffer.allocate(0));
+    private long chunkOffset;
 
     private volatile long position;
     private volatile long lastWriteNanos;
+    private volatile long waitEndNanos;
     private volatile boolean isClosed;
 
-    /** @param encoder closed with this writer; null to send the content as it is */
-    BodyWriter(
-            Scheduler scheduler,
-            SnapshotRateLimiter rate,
-            SnapshotDelivery delivery,
-            SnapshotContent content,
-            long from,
-            long to,
-            @Nullable PartEncoder encoder) {
-        this.scheduler = scheduler;
-        this.pacer = new Pacer(scheduler, rate);
-        this.delivery = delivery;
-        this.content = content;
-        this.from = from;
+    /** Creates a body of {@code length} bytes, or -1 if unknown, for the content between two offsets. */
+    BodyWriter(PeerEnvironment environment, SnapshotRateLimiter rate, Source source, long from, long to, long length) {
+        this.scheduler = environment.scheduler();
+        this.executor = environment.executor();
+        this.rate = rate;
+        this.source = source;
         this.to = to;
-        this.encoder = encoder;
-        int bytes = (int) Math.min(BUFFER_BYTES, to - from);
-        // The receiver stores only whole blocks, so they are small at a low rate. etcd's request has no blocks, and may
-        // outlast the limit.
-        buffer = ByteBuffer.allocate(encoder == null ? bytes : rate.pieceBytes(bytes));
+        this.length = length;
         position = from;
         lastWriteNanos = scheduler.nanoTime();
+        waitEndNanos = lastWriteNanos;
     }
 
-    /** Returns the length of the body, or -1 if it is compressed. */
+    /** Returns a writer for an encoded message, which it does not copy. */
+    public static BodyWriter of(PeerEnvironment environment, SnapshotRateLimiter rate, ByteBuffer message) {
+        int length = message.remaining();
+        Source slices = (position, then) -> {
+            ByteBuffer slice = message.slice((int) position, (int) Math.min(BUFFER_BYTES, length - position));
+            environment.executor().execute(() -> then.accept(Chunk.of(slice)));
+        };
+        return new BodyWriter(environment, rate, slices, 0, length, length);
+    }
+
+    /** Returns the value for {@code Content-Length}, or -1 if the body is sent with chunked encoding. */
     public long length() {
-        return encoder == null ? to - from : encoder.encodedLength(to - from, buffer.capacity());
+        return length;
     }
 
     /** Returns the offset up to which the content has been written. Within a block, it is an estimate. */
@@ -74,27 +95,44 @@ public final class BodyWriter {
 
     /** Returns the time since the last write, excluding a wait for the rate limit. Negative during such a wait. */
     public long idleNanos() {
-        return Math.min(scheduler.nanoTime() - lastWriteNanos, pacer.nanosSinceWait());
+        long now = scheduler.nanoTime();
+        return Math.min(now - lastWriteNanos, now - waitEndNanos);
     }
 
-    /** Writes the rest of the body, without blocking. A read failure ends the transfer. */
+    /** Writes the rest of the body, without blocking. */
     public void writeTo(Sink sink) {
-        execute(() -> {
-            if (!unwritten.hasRemaining()) {
-                bufferOffset = position;
-                ByteBuffer bytes = content.read(position, to, buffer).duplicate();
-                unwritten = encoder == null ? bytes : encoder.encode(bytes);
-            }
-            pacer.next(unwritten.remaining(), bytes -> execute(() -> write(sink, bytes)));
-        });
+        if (chunk.bytes.hasRemaining()) {
+            executor.execute(() -> pace(sink));
+        } else if (!isClosed) {
+            source.read(position, next -> {
+                chunk = next;
+                chunkOffset = position;
+                pace(sink);
+            });
+        }
     }
 
-    private void write(Sink sink, int bytes) {
-        ByteBuffer piece = unwritten.slice(unwritten.position(), bytes);
-        unwritten.position(unwritten.position() + bytes);
-        long next = bufferOffset + (long) buffer.limit() * unwritten.position() / unwritten.limit();
-        delivery.wrote(bytes);
-        delivery.meter().add(next - position);
+    private void pace(Sink sink) {
+        SnapshotRateLimiter.Permit permit = rate.reserve(chunk.bytes.remaining());
+        long delay = permit.delayNanos();
+        if (delay == 0) {
+            write(sink, permit.bytes());
+        } else {
+            waitEndNanos = scheduler.nanoTime() + delay;
+            sink.paused(delay);
+            scheduler.schedule(() -> executor.execute(() -> write(sink, permit.bytes())), delay);
+        }
+    }
+
+    private void write(Sink sink, int count) {
+        if (isClosed) {
+            return;
+        }
+        ByteBuffer bytes = chunk.bytes;
+        ByteBuffer piece = bytes.slice(bytes.position(), count);
+        bytes.position(bytes.position() + count);
+        long next = chunkOffset + (long) chunk.contentBytes * bytes.position() / bytes.limit();
+        source.writing(count, next - position);
         sink.write(piece, next == to, () -> {
             position = next;
             lastWriteNanos = scheduler.nanoTime();
@@ -104,19 +142,9 @@ public final class BodyWriter {
         });
     }
 
-    private void execute(SourceReader.Task task) {
-        content.data().execute(() -> {
-            if (!isClosed) {
-                task.run();
-            }
-        });
-    }
-
     /** Stops writing. Call once. */
     public void close() {
         isClosed = true;
-        if (encoder != null) {
-            content.data().execute(encoder::close);
-        }
+        source.close();
     }
 }

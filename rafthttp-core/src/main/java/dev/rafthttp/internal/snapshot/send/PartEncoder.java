@@ -4,30 +4,48 @@ import dev.rafthttp.internal.codec.BlockEncoder;
 import dev.rafthttp.internal.codec.CompressionPolicy;
 import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import dev.rafthttp.internal.snapshot.UploadDigest;
+import dev.rafthttp.internal.snapshot.send.BodyWriter.Chunk;
 import dev.rafthttp.spi.Compression;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Hashes the content of one upload part and wraps it in blocks. Confined to the tasks of the {@link SourceReader}. */
-final class PartEncoder {
+/**
+ * Reads the content of one upload part, hashes it and wraps it in blocks. Thread-safe; the tasks of the {@link
+ * SourceReader} own the state.
+ */
+final class PartEncoder implements BodyWriter.Source {
 
     private final PeerEnvironment environment;
     private final SnapshotDelivery delivery;
+    private final SnapshotContent content;
+    private final long end;
+    private final ByteBuffer buffer;
     private final UploadDigest digest;
     private final BlockEncoder blocks;
     private final @Nullable CompressionPolicy policy;
+    private volatile boolean isClosed;
 
-    /** @param digest updated with the part's content */
+    /**
+     * @param end the offset in the content at which the part ends
+     * @param digest updated with the part's content
+     */
     PartEncoder(
             PeerEnvironment environment,
             SnapshotDelivery delivery,
+            SnapshotContent content,
+            long end,
+            int blockBytes,
             UploadDigest digest,
             Optional<Compression> compression) {
         this.environment = environment;
         this.delivery = delivery;
+        this.content = content;
+        this.end = end;
         this.digest = digest;
+        buffer = ByteBuffer.allocate(blockBytes);
         blocks = new BlockEncoder(true, compression, environment.memory());
         policy = compression.isPresent() ? new CompressionPolicy(now()) : null;
     }
@@ -37,20 +55,30 @@ final class PartEncoder {
     }
 
     /** Returns the length of the part's body, or -1 if it depends on the compression. */
-    long encodedLength(long bytes, int blockBytes) {
-        return policy == null ? bytes + (bytes + blockBytes - 1) / blockBytes * BlockEncoder.OVERHEAD_BYTES : -1;
+    long encodedLength(long bytes) {
+        long blockCount = (bytes + buffer.capacity() - 1) / buffer.capacity();
+        return policy == null ? bytes + blockCount * BlockEncoder.OVERHEAD_BYTES : -1;
     }
 
-    /** Returns the next block, which is valid until the next call. */
-    ByteBuffer encode(ByteBuffer content) throws IOException {
-        digest.update(content);
+    @Override
+    public void read(long position, Consumer<Chunk> then) {
+        content.data().execute(() -> {
+            if (!isClosed) {
+                ByteBuffer plain = content.read(position, end, buffer);
+                then.accept(new Chunk(encode(plain.duplicate()), plain.limit()));
+            }
+        });
+    }
+
+    private ByteBuffer encode(ByteBuffer plain) throws IOException {
+        digest.update(plain);
         if (policy == null) {
-            return blocks.encode(content, false);
+            return blocks.encode(plain, false);
         }
-        int bytes = content.remaining();
+        int bytes = plain.remaining();
         long start = now();
         boolean compresses = policy.compresses(bytes, start);
-        ByteBuffer block = blocks.encode(content, compresses);
+        ByteBuffer block = blocks.encode(plain, compresses);
         if (compresses) {
             policy.compressed(bytes, block.remaining(), start, now());
         }
@@ -58,8 +86,18 @@ final class PartEncoder {
         return block;
     }
 
-    void close() {
-        blocks.abandon();
-        blocks.close();
+    @Override
+    public void writing(int bodyBytes, long contentBytes) {
+        delivery.wrote(bodyBytes);
+        delivery.meter().add(contentBytes);
+    }
+
+    @Override
+    public void close() {
+        isClosed = true;
+        content.data().execute(() -> {
+            blocks.abandon();
+            blocks.close();
+        });
     }
 }

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.snapshot.send;
 
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
+import dev.rafthttp.internal.peer.send.Poster;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.UploadResponse;
 import dev.rafthttp.internal.snapshot.UploadRequest;
@@ -20,10 +21,10 @@ public interface SnapshotClient {
      */
     Cancellable request(URI url, UploadRequest request, Outcome outcome);
 
-    /** Prepares a transfer that sends the snapshot in a single {@code POST /raft/snapshot} request, as etcd does. */
-    SnapshotTransfer post(BodyWriter body, SnapshotDelivery delivery);
+    /** Starts a {@code POST /raft/snapshot}, etcd's single request. Closes the body when the request ends. */
+    void post(URI url, BodyWriter body, Poster.Outcome outcome);
 
-    /** A range of the content that starts at {@code offset}, as the sender sees it. */
+    /** The sender's request for the part of the content that starts at {@code offset}. */
     record Part(String id, long offset, BodyWriter body) implements UploadRequest.ToUpload {}
 
     /** Receives the outcome of a request. */

@@ -27,6 +27,13 @@ record SnapshotContent(ByteString prefix, SourceReader data, ByteString suffix) 
         return prefix.size() + data.size() + suffix.size();
     }
 
+    /** Returns the whole content as the source of a body, without blocks. */
+    BodyWriter.Source asBody() {
+        ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(BodyWriter.BUFFER_BYTES, length()));
+        return (position, then) ->
+                data.execute(() -> then.accept(BodyWriter.Chunk.of(read(position, length(), buffer))));
+    }
+
     /** Reads as much of a range as fits in the buffer, and returns the buffer. Call only from a task of the reader. */
     ByteBuffer read(long from, long to, ByteBuffer buffer) throws IOException {
         int count = (int) Math.min(buffer.capacity(), to - from);

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.snapshot.send;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
@@ -14,11 +15,8 @@ import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.internal.memory.Quota;
-import dev.rafthttp.internal.net.UrlPicker;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.peer.context.PeerEvents;
 import dev.rafthttp.internal.peer.context.PendingEvents;
-import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.queue.SnapshotResult;
 import dev.rafthttp.internal.snapshot.SnapshotLimits;
 import dev.rafthttp.internal.stats.SnapshotMeter;
@@ -30,20 +28,20 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks one outbound snapshot and emits its first outcome. Thread-safe.
+ * Accounts for one snapshot of {@code sendSnapshot}, whichever way it travels. Its first outcome releases its memory, is
+ * counted and reported, and completes its result. Thread-safe.
  */
 public final class SnapshotDelivery {
     /** Maximum number of concurrent snapshots per peer, including queued ones. Each snapshot may hold a file open. */
     private static final int MAX_PER_PEER = 4096;
 
-    private final long group;
-    private final Message message;
-    private final UrlPicker urls;
-    private final SnapshotMeter meter;
-    private final PeerEvents events;
+    private final Peer peer;
     private final Envelope envelope;
+    private final SnapshotResult result;
+    private final SnapshotMeter meter;
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicBoolean begun = new AtomicBoolean();
     private final AtomicBoolean ended = new AtomicBoolean();
@@ -53,75 +51,79 @@ public final class SnapshotDelivery {
     private volatile URI url;
     private volatile long dataBytes;
 
+    /** Ends the current transfer. Before there is one, the snapshot simply fails. */
+    @GuardedBy("this") private Consumer<? super RaftTransportException> abortTransfer = this::failed;
+
+    @GuardedBy("this") private @Nullable RaftTransportException abortCause;
+
     /**
-     * Begins tracking a snapshot that the caller is about to transfer.
+     * Admits a snapshot that the caller is about to transfer.
      *
      * @param inGroup the number of the group's snapshots that are already being sent to the peer
      * @param total the number of such snapshots across all groups
      * @throws RaftTransportException if the snapshot is dropped. The drop has already been counted and reported
      */
-    public static SnapshotDelivery begin(Peer peer, long group, Message m, int inGroup, int total) {
-        DropReason reason = peer.rejection(new Envelope(peer.id(), group, m), Lane.PIPELINE, MessageSize.of(m));
-        if (reason == null && (inGroup >= SnapshotLimits.MAX_PER_GROUP || total >= MAX_PER_PEER)) {
-            reason = DropReason.QUEUE_FULL;
+    public static SnapshotDelivery begin(Peer peer, Envelope snapshot, SnapshotResult result, int inGroup, int total) {
+        Message message = snapshot.message();
+        String problem = "cannot send snapshot to peer " + peer.id() + ": ";
+        DropReason reason = peer.rejection(snapshot, Lane.PIPELINE, MessageSize.of(message));
+        if (reason != null) {
+            drop(peer, snapshot, reason, "");
+            throw switch (reason) {
+                case TOO_LARGE ->
+                    new FrameTooLargeException(problem + "message of " + message.getSerializedSize()
+                            + " bytes (excluding data) exceeds the limit of " + peer.maxBytes(Lane.PIPELINE)
+                            + " bytes");
+                case GROUPS_UNSUPPORTED ->
+                    new PeerException(FailureReason.CANNOT_SEND, problem + "etcd's dialect does not support groups");
+                default -> PeerException.canceled(problem + "it has been removed or closed");
+            };
         }
-        Optional<PeerException> outage = reason == null ? peer.health().outage() : Optional.empty();
+        if (inGroup >= SnapshotLimits.MAX_PER_GROUP || total >= MAX_PER_PEER) {
+            drop(peer, snapshot, DropReason.QUEUE_FULL, "");
+            int limit = inGroup >= SnapshotLimits.MAX_PER_GROUP ? SnapshotLimits.MAX_PER_GROUP : MAX_PER_PEER;
+            throw new PeerException(
+                    FailureReason.CANNOT_SEND, problem + "limit of " + limit + " concurrent snapshots reached");
+        }
+        Optional<PeerException> outage = peer.health().outage();
         if (outage.isPresent()) {
-            Envelope snapshot = new Envelope(peer.id(), group, m);
-            String detail = String.valueOf(outage.get().getMessage());
-            peer.events()
-                    .dropped(
-                            new PeerEvent.Dropped(
-                                    Direction.OUTBOUND, Lane.PIPELINE, snapshot, DropReason.UNREACHABLE, detail),
-                            SnapshotResult.NONE);
+            drop(
+                    peer,
+                    snapshot,
+                    DropReason.UNREACHABLE,
+                    String.valueOf(outage.get().getMessage()));
             throw outage.get();
         }
-        if (reason == null) {
-            Quota.Charge charge = peer.environment().memory().snapshots().open();
-            try {
-                charge.reserve(MessageSize.heapBytes(m) + m.getSerializedSize());
-                return new SnapshotDelivery(group, m, peer, charge);
-            } catch (MemoryLimitException e) {
-                peer.events().dropped(Lane.PIPELINE, new QueuedMessage(new Envelope(peer.id(), group, m)), DropReason.MEMORY_LIMIT);
-                throw new MemoryLimitException("cannot send snapshot to peer " + peer.id() + ": " + e.getMessage());
-            }
+        Quota.Charge charge = peer.environment().memory().snapshots().open();
+        try {
+            charge.reserve(MessageSize.heapBytes(message) + message.getSerializedSize());
+        } catch (MemoryLimitException e) {
+            drop(peer, snapshot, DropReason.MEMORY_LIMIT, "");
+            throw new MemoryLimitException(problem + e.getMessage());
         }
-        peer.events().dropped(Lane.PIPELINE, new QueuedMessage(new Envelope(peer.id(), group, m)), reason);
-        String problem = "cannot send snapshot to peer " + peer.id() + ": ";
-        throw switch (reason) {
-            case TOO_LARGE ->
-                new FrameTooLargeException(problem + "message of " + m.getSerializedSize()
-                        + " bytes (excluding data) exceeds the limit of " + peer.maxBytes(Lane.PIPELINE) + " bytes");
-            case QUEUE_FULL ->
-                new PeerException(
-                        FailureReason.CANNOT_SEND,
-                        problem + "limit of "
-                                + (inGroup >= SnapshotLimits.MAX_PER_GROUP
-                                        ? SnapshotLimits.MAX_PER_GROUP
-                                        : MAX_PER_PEER)
-                                + " concurrent snapshots reached");
-            case GROUPS_UNSUPPORTED ->
-                new PeerException(FailureReason.CANNOT_SEND, problem + "etcd's dialect does not support groups");
-            default -> PeerException.canceled(problem + "it has been removed or closed");
-        };
+        return new SnapshotDelivery(peer, snapshot, result, charge);
     }
 
-    private SnapshotDelivery(long group, Message message, Peer peer, Quota.Charge charge) {
-        this.group = group;
-        this.message = message;
+    private static void drop(Peer peer, Envelope snapshot, DropReason reason, String detail) {
+        var drop = new PeerEvent.Dropped(Direction.OUTBOUND, Lane.PIPELINE, snapshot, reason, detail);
+        peer.events().dropped(drop, SnapshotResult.NONE);
+    }
+
+    private SnapshotDelivery(Peer peer, Envelope envelope, SnapshotResult result, Quota.Charge charge) {
+        this.peer = peer;
+        this.envelope = envelope;
+        this.result = result;
         this.charge = charge;
-        this.memory = peer.environment().memory();
-        this.urls = peer.urls();
-        this.url = urls.pick();
-        this.events = peer.events();
-        this.envelope = new Envelope(peer.id(), group, message);
-        SnapshotMetadata metadata = message.getSnapshot().getMetadata();
-        this.meter = peer.stats().newSnapshotMeter(Direction.OUTBOUND, group, metadata.getTerm(), metadata.getIndex());
+        memory = peer.environment().memory();
+        url = peer.urls().pick();
+        SnapshotMetadata metadata = envelope.message().getSnapshot().getMetadata();
+        meter = peer.stats().newSnapshotMeter(Direction.OUTBOUND, group(), metadata.getTerm(), metadata.getIndex());
+        meter.observe(result.onProgress());
     }
 
     /** Returns the snapshot's group, or {@link Envelope#NO_GROUP}. */
     public long group() {
-        return group;
+        return envelope.group();
     }
 
     public SnapshotMeter meter() {
@@ -131,7 +133,7 @@ public final class SnapshotDelivery {
     /** Sets the size of the data that accompanies the message. */
     void setDataBytes(long size) {
         dataBytes = size;
-        meter.setTotal(size + message.getSerializedSize() + Long.BYTES);
+        meter.setTotal(size + envelope.message().getSerializedSize() + Long.BYTES);
     }
 
     /**
@@ -154,7 +156,7 @@ public final class SnapshotDelivery {
 
     /** Records that the peer could not be reached to begin the transfer. */
     public void unreachable(RaftTransportException cause) {
-        events.health().attemptFailed(cause);
+        peer.health().attemptFailed(cause);
     }
 
     /** Marks the delivery as ended and releases its memory. Returns false if it had already ended. */
@@ -167,18 +169,18 @@ public final class SnapshotDelivery {
 
     /** Switches to the peer's current URL. */
     void pickUrl() {
-        url = urls.pick();
+        url = peer.urls().pick();
     }
 
     /** Marks the current URL as unreachable and switches to the next. */
     void changeUrl() {
-        urls.unreachable(url);
+        peer.urls().unreachable(url);
         pickUrl();
     }
 
     /** Returns whether the URL in use is still configured for the peer. */
     boolean isUrlListed() {
-        return urls.urls().contains(url);
+        return peer.urls().urls().contains(url);
     }
 
     public URI url() {
@@ -187,8 +189,9 @@ public final class SnapshotDelivery {
 
     /** Records that the connection has been established. From now on, the message may have been partly written. */
     public void begun() {
-        if (begun.compareAndSet(false, true)) {
-            events.sent(Lane.PIPELINE, message.getType(), 1, message.getSerializedSize());
+        if (!ended.get() && begun.compareAndSet(false, true)) {
+            Message message = envelope.message();
+            peer.events().sent(Lane.PIPELINE, message.getType(), 1, message.getSerializedSize());
         }
     }
 
@@ -197,11 +200,11 @@ public final class SnapshotDelivery {
      * compression, whereas single-request transfers use neither.
      */
     public void negotiated(boolean checksums, Optional<String> compression) {
-        events.stats().negotiated(Lane.PIPELINE, checksums, compression);
+        peer.stats().negotiated(Lane.PIPELINE, checksums, compression);
     }
 
     public void compressed(int before, int after) {
-        events.stats().compressed(Lane.PIPELINE, before, after);
+        peer.stats().compressed(Lane.PIPELINE, before, after);
     }
 
     /** Records bytes written to the network. */
@@ -209,53 +212,78 @@ public final class SnapshotDelivery {
         bytes.addAndGet(more);
     }
 
+    /** Registers how to end the transfer that is about to start. Ends it at once if the snapshot has been aborted. */
+    void abortable(Consumer<? super RaftTransportException> abort) {
+        RaftTransportException cause;
+        synchronized (this) {
+            abortTransfer = abort;
+            cause = abortCause;
+        }
+        if (cause != null) {
+            abort.accept(cause);
+        }
+    }
+
+    /** Fails the snapshot, unless it has ended. A running transfer stops first, and then records its outcome. */
+    void abort(RaftTransportException cause) {
+        Consumer<? super RaftTransportException> abort;
+        synchronized (this) {
+            if (abortCause != null) {
+                return;
+            }
+            abortCause = cause;
+            abort = abortTransfer;
+        }
+        abort.accept(cause);
+    }
+
+    synchronized Optional<RaftTransportException> abortCause() {
+        return Optional.ofNullable(abortCause);
+    }
+
     /** Records that the peer has stored the data and its Raft node has accepted the message. */
     public void delivered() {
-        end(true, pending -> pending.posted(envelope, dataBytes));
+        end(null, pending -> pending.posted(envelope, dataBytes));
     }
 
     /** Records an error response from the peer or a proxy. */
     public void rejected(RaftTransportException cause) {
-        end(false, pending -> {
-            urls.unreachable(url);
+        end(cause, pending -> {
+            peer.urls().unreachable(url);
             pending.postRejected(envelope, dataBytes, cause);
         });
     }
 
     /** Records that the transfer failed without a response. If {@link #begun} was not called, nothing was written. */
     public void failed(RaftTransportException cause) {
-        end(false, pending -> {
-            urls.unreachable(url);
+        end(cause, pending -> {
+            peer.urls().unreachable(url);
             pending.postFailed(envelope, dataBytes, begun.get(), cause);
         });
     }
 
     /** Records that this member has dropped the snapshot, through no fault of the peer. */
     void dropped(DropReason reason, RaftTransportException cause) {
-        PeerEvent.Dropped drop =
-                new PeerEvent.Dropped(Direction.OUTBOUND, Lane.PIPELINE, envelope, reason, Failures.brief(cause));
-        end(false, pending -> pending.dropped(drop, SnapshotResult.NONE));
+        var drop = new PeerEvent.Dropped(Direction.OUTBOUND, Lane.PIPELINE, envelope, reason, Failures.brief(cause));
+        end(cause, pending -> pending.dropped(drop, SnapshotResult.NONE));
     }
 
-    /**
-     * Ends the delivery without counting or reporting an outcome. Used when the caller sends the message by other
-     * means.
-     */
-    public boolean withdraw() {
-        boolean isFirst = markEnded();
-        if (isFirst) {
-            meter.withdraw();
-        }
-        return isFirst;
-    }
-
-    /** Records the end of the transfer and emits its outcome, unless it had already ended. */
-    private void end(boolean succeeded, Consumer<PendingEvents> outcome) {
+    /** Queues the snapshot as one message, unless it has ended. Its lane accounts for it from now on. */
+    void sendAsMessage(Message whole) {
         if (markEnded()) {
-            PendingEvents pending = new PendingEvents(events);
-            pending.add(meter.finish(succeeded, bytes.get()));
+            meter.withdraw();
+            abortable(result::complete);
+            peer.send(new Envelope(peer.id(), group(), whole), result);
+        }
+    }
+
+    private void end(@Nullable RaftTransportException failure, Consumer<PendingEvents> outcome) {
+        if (markEnded()) {
+            PendingEvents pending = new PendingEvents(peer.events());
+            pending.add(meter.finish(failure == null, bytes.get()));
             outcome.accept(pending);
             pending.emit();
+            result.complete(failure);
         }
     }
 }

@@ -1,46 +1,49 @@
 package dev.rafthttp.internal.snapshot.send;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.internal.concurrent.Stages;
 import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Incarnation;
+import dev.rafthttp.internal.queue.SnapshotResult;
 import dev.rafthttp.internal.snapshot.SnapshotLimits;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.FileSnapshotStore;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CopyOnWriteArraySet;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends snapshots and their data to one peer. Corresponds to etcd's {@code snapshotSender}. Each snapshot is queued,
- * then transferred as a resumable upload. If the peer does not support that, separate data is sent in a single post, and
- * inline data in its message. After an upload, the snapshot waits for the peer's node without occupying a transfer slot.
- * Thread-safe.
+ * Sends the snapshots of {@code sendSnapshot} to one peer. Corresponds to etcd's {@code snapshotSender}. Each snapshot
+ * waits for a transfer slot, and is then {@linkplain SnapshotUpload uploaded}. If the peer does not support uploads,
+ * separate data is sent in a {@linkplain SinglePost single post}, and inline data in its message. After an upload, the
+ * snapshot waits for the peer's node without occupying a slot. Thread-safe.
  */
 public final class SnapshotSender {
 
@@ -52,25 +55,23 @@ public final class SnapshotSender {
     private final SnapshotRateLimiter rate;
     private final SnapshotClient client;
     private final RateLimitedLogger fallbackLog;
-    private final Set<Job> inFlight = new CopyOnWriteArraySet<>();
 
     /**
-     * The group ID of each snapshot that is in flight or being admitted. Guarded by the list's monitor. A snapshot's
-     * entry is added before the limits are checked, because the check calls listeners and therefore cannot run while
-     * the lock is held.
+     * The group ID of each snapshot whose source is open. An entry is added before the limits are checked, because the
+     * check calls listeners and therefore cannot run while the lock is held.
      */
     @GuardedBy("reserved") private final List<Long> reserved = new ArrayList<>();
 
-    /**
-     * The running transfers by group. Each group has one at a time, so that it cannot occupy all of the peer's slots.
-     * The map's monitor also guards {@link #queued} and {@link #waiting}.
-     */
-    @GuardedBy("running") private final Map<Long, Job> running = new HashMap<>();
+    /** The snapshots that have not ended, oldest first. */
+    @GuardedBy("jobs") private final Map<Job, State> jobs = new LinkedHashMap<>();
 
-    @GuardedBy("running") private final Set<Job> queued = new LinkedHashSet<>();
-
-    /** The snapshots that the peer's node holds. */
-    @GuardedBy("running") private final Map<FileSnapshotStore.Key, Job> waiting = new HashMap<>();
+    private enum State {
+        QUEUED,
+        /** Occupies a slot. Each group has one at a time, so that it cannot occupy all of the peer's slots. */
+        RUNNING,
+        /** The peer's node holds the snapshot. */
+        WAITING
+    }
 
     public SnapshotSender(PeerEnvironment environment, Peer peer, SnapshotRateLimiter rate, SnapshotClient client) {
         this.environment = environment;
@@ -90,10 +91,11 @@ public final class SnapshotSender {
             ofAll = reserved.size();
             reserved.add(group);
         }
+        SnapshotResult result = new SnapshotResult(onProgress, new CompletableFuture<>());
         Job job;
         try {
-            job = new Job(
-                    message, source, inline, onProgress, SnapshotDelivery.begin(peer, group, message, ofGroup, ofAll));
+            Envelope snapshot = new Envelope(peer.id(), group, message);
+            job = new Job(message, source, inline, SnapshotDelivery.begin(peer, snapshot, result, ofGroup, ofAll));
         } catch (RaftTransportException e) {
             unreserve(group);
             // Closing the source may block, and a peer that is down must not block the caller.
@@ -106,20 +108,18 @@ public final class SnapshotSender {
             unreserve(group);
             throw e;
         }
-        synchronized (running) {
-            queued.add(job);
-            inFlight.add(job);
+        synchronized (jobs) {
+            jobs.put(job, State.QUEUED);
         }
-        job.data.cancelWith(() -> {
-            if (inFlight.contains(job)) {
-                job.end(PeerException.canceled("the snapshot to peer " + peer.id() + " was canceled"));
-            }
-        });
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        result.outcome().whenComplete((accepted, failure) -> finish(job, () -> Stages.complete(done, failure)));
+        job.data.cancelWith(() ->
+                job.delivery.abort(PeerException.canceled("the snapshot to peer " + peer.id() + " was canceled")));
         startNext();
         if (peer.isClosed()) {
             close();
         }
-        return job.outcome.minimalCompletionStage();
+        return done.minimalCompletionStage();
     }
 
     /** Returns the number of slots, which is reduced if all peers together could use over a third of the budget. */
@@ -129,39 +129,54 @@ public final class SnapshotSender {
         return Math.max(1, Math.min(environment.config().capacities().concurrentSnapshots(), affordable));
     }
 
-    @SuppressWarnings("GuardedBy") // The stream runs with the lock held.
     private void startNext() {
         Optional<Job> next;
-        synchronized (running) {
+        synchronized (jobs) {
+            List<Job> running = jobsIn(State.RUNNING);
+            List<Job> waiting = jobsIn(State.WAITING);
             if (running.size() >= slots() || running.size() + waiting.size() >= SnapshotLimits.MAX_WAITS) {
                 return;
             }
-            // WIRE: another offer of a waiting snapshot would withdraw it.
-            next = queued.stream()
-                    .filter(job -> !running.containsKey(job.group()) && !waiting.containsKey(job.key))
+            next = jobsIn(State.QUEUED).stream()
+                    .filter(job -> running.stream().noneMatch(other -> other.group() == job.group()))
+                    // WIRE: another offer of a waiting snapshot would withdraw it.
+                    .filter(job -> waiting.stream().noneMatch(other -> other.key.equals(job.key)))
                     .findFirst();
-            next.ifPresent(job -> {
-                queued.remove(job);
-                running.put(job.group(), job);
-            });
+            if (next.isPresent()) {
+                jobs.put(next.get(), State.RUNNING);
+            }
         }
         next.ifPresent(Job::start);
     }
 
+    private List<Job> jobsIn(State... states) {
+        List<State> wanted = List.of(states);
+        synchronized (jobs) {
+            return jobs.entrySet().stream()
+                    .filter(entry -> wanted.contains(entry.getValue()))
+                    .map(Map.Entry::getKey)
+                    .toList();
+        }
+    }
+
     private void beginWait(Job job) {
-        synchronized (running) {
-            running.remove(job.group(), job);
-            waiting.put(job.key, job);
+        synchronized (jobs) {
+            jobs.replace(job, State.WAITING);
         }
         startNext();
     }
 
-    private void release(Job job) {
-        synchronized (running) {
-            waiting.remove(job.key, job);
-            running.remove(job.group(), job);
+    /** Frees the slot of a snapshot that has ended, closes its source, and then informs the caller. */
+    private void finish(Job job, Runnable completion) {
+        synchronized (jobs) {
+            jobs.remove(job);
         }
-        startNext();
+        // On this thread, a long queue of failing snapshots would recurse until the stack overflows.
+        environment.executor().execute(this::startNext);
+        job.data.close(() -> {
+            unreserve(job.group());
+            completion.run();
+        });
     }
 
     private void unreserve(long group) {
@@ -178,8 +193,10 @@ public final class SnapshotSender {
 
     /** Fails the snapshots in flight. Call after closing the peer, so that no new ones start. */
     public void close() {
-        inFlight.forEach(job ->
-                job.end(PeerException.canceled("peer " + peer.id() + " was removed, or the transport was closed")));
+        for (Job job : jobsIn(State.values())) {
+            job.delivery.abort(
+                    PeerException.canceled("peer " + peer.id() + " was removed, or the transport was closed"));
+        }
     }
 
     /**
@@ -187,47 +204,36 @@ public final class SnapshotSender {
      * resume.
      */
     public void abortIfUrlRemoved() {
-        inFlight.forEach(Job::abortIfUrlRemoved);
+        jobsIn(State.values()).forEach(Job::abortIfUrlRemoved);
     }
 
-    /** Tracks one snapshot from queueing to completion. */
+    /** One snapshot and its data. Chooses how it travels. */
     private final class Job {
         private final Message message;
         private final SourceReader data;
         private final SnapshotDelivery delivery;
         private final FileSnapshotStore.Key key;
         private final boolean inline;
-        private final Consumer<SnapshotProgress> onProgress;
         private final @Nullable Incarnation addressee = peer.identity().incarnation();
-        private final CompletableFuture<Void> outcome = new CompletableFuture<>();
-        private final AtomicBoolean isFinished = new AtomicBoolean();
 
-        @GuardedBy("this") private @Nullable SnapshotTransfer transfer;
+        /** Called when the URL in use no longer belongs to the peer. Only an upload can resume at another one. */
+        private volatile Consumer<RaftTransportException> onUrlRemoved = cause -> {};
 
-        @GuardedBy("this") private @Nullable RaftTransportException endCause;
-
-        Job(
-                Message message,
-                SnapshotSource source,
-                boolean inline,
-                Consumer<SnapshotProgress> onProgress,
-                SnapshotDelivery delivery) {
+        Job(Message message, SnapshotSource source, boolean inline, SnapshotDelivery delivery) {
             SnapshotMetadata metadata = message.getSnapshot().getMetadata();
             this.key = new FileSnapshotStore.Key(delivery.group(), metadata.getTerm(), metadata.getIndex());
             this.inline = inline;
-            this.onProgress = onProgress;
             this.message = message;
             this.delivery = delivery;
             this.data = new SourceReader(
                     source,
                     environment.executor(),
-                    cause -> end(new PeerException(
+                    cause -> delivery.abort(new PeerException(
                             FailureReason.CANNOT_SEND,
                             "failed to send snapshot" + LogText.ofGroup(delivery.group()) + " to peer " + peer.id()
                                     + ": " + cause.getMessage(),
                             cause)));
             delivery.setDataBytes(data.size());
-            delivery.meter().observe(onProgress);
         }
 
         long group() {
@@ -238,57 +244,33 @@ public final class SnapshotSender {
             delivery.chargeBuffer(BodyWriter.BUFFER_BYTES);
             Incarnation current = peer.identity().incarnation();
             if (addressee != null && current != null && !addressee.equals(current)) {
-                fail(PeerException.canceled("cannot send snapshot" + LogText.ofGroup(group()) + " to peer " + peer.id()
-                        + ": its Raft node restarted while the snapshot was queued"));
+                delivery.failed(PeerException.canceled("cannot send snapshot" + LogText.ofGroup(group()) + " to peer "
+                        + peer.id() + ": its Raft node restarted while the snapshot was queued"));
             } else if (peer.dialect() == Dialect.PUSH) {
-                run(this::newUpload);
-            } else if (inline) {
-                sendWhole();
+                run(this::upload);
             } else {
-                post();
+                run(inline ? this::sendAsMessage : this::post);
             }
-        }
-
-        private SnapshotTransfer newUpload() {
-            SnapshotContent content = SnapshotContent.ofUpload(message, data);
-            Offer offer = new Offer(group(), message.getTerm(), key.term(), key.index(), content.length(), inline);
-            return new SnapshotUpload(
-                    environment, peer, rate, client, content, offer, delivery, () -> beginWait(this), this::fallBack);
         }
 
         /** Handles a peer or proxy that does not support uploads. */
         private void fallBack(RaftTransportException cause) {
-            if (inline) {
-                sendWhole();
-                return;
-            }
             String problem = "peer " + peer.id() + " does not support snapshot uploads (" + cause.getMessage() + ")";
-            if (group() != Envelope.NO_GROUP || environment.config().checksums() == Checksums.ON) {
+            if (inline) {
+                run(this::sendAsMessage);
+            } else if (group() != Envelope.NO_GROUP || environment.config().checksums() == Checksums.ON) {
                 String need = group() == Envelope.NO_GROUP ? "checksums" : "groups";
-                fail(new PeerException(FailureReason.REJECTED, problem + "; uploads are required for " + need, cause));
-                return;
+                delivery.failed(new PeerException(
+                        FailureReason.REJECTED, problem + "; uploads are required for " + need, cause));
+            } else {
+                fallbackLog.warn(
+                        "{}; falling back to a single request without checksums, compression or resume support",
+                        problem);
+                run(this::post);
             }
-            fallbackLog.warn(
-                    "{}; falling back to a single request without checksums, compression or resume support", problem);
-            post();
         }
 
-        private void sendWhole() {
-            Envelope snapshot = new Envelope(peer.id(), group(), message);
-            run(() -> new WholeSnapshot(environment, peer, snapshot, data, delivery, onProgress));
-        }
-
-        private void post() {
-            delivery.negotiated(false, Optional.empty());
-            run(() -> {
-                SnapshotContent content = SnapshotContent.ofPost(message, data);
-                return client.post(
-                        new BodyWriter(environment.scheduler(), rate, delivery, content, 0, content.length(), null),
-                        delivery);
-            });
-        }
-
-        private void run(Supplier<SnapshotTransfer> factory) {
+        private void run(Runnable transfer) {
             try {
                 if (!client.isRunning()) {
                     throw new PeerException(
@@ -296,78 +278,79 @@ public final class SnapshotSender {
                             "cannot send snapshot to peer " + peer.id() + ": transport is not running");
                 }
                 delivery.pickUrl();
-                adopt(factory.get())
-                        .send()
-                        .whenComplete((done, failure) -> finish(
-                                failure == null
-                                        ? () -> outcome.complete(null)
-                                        : () -> outcome.completeExceptionally(Failures.cause(failure))));
+                delivery.abortCause().ifPresentOrElse(delivery::failed, transfer);
             } catch (RaftTransportException e) {
-                fail(e);
+                delivery.failed(e);
             } catch (Throwable e) {
                 // Always report the failure, because Raft stops sending to the peer until it learns the snapshot's
                 // outcome.
-                fail(new PeerException(
+                delivery.failed(new PeerException(
                         FailureReason.CANNOT_SEND,
                         "cannot start snapshot transfer to peer " + peer.id() + ": " + Failures.brief(e),
                         e));
             }
         }
 
-        private synchronized SnapshotTransfer adopt(SnapshotTransfer next) {
-            if (endCause != null) {
-                throw endCause;
-            }
-            transfer = next;
-            return next;
+        private void upload() {
+            SnapshotContent content = SnapshotContent.ofUpload(message, data);
+            Offer offer = new Offer(group(), message.getTerm(), key.term(), key.index(), content.length(), inline);
+            SnapshotUpload upload = new SnapshotUpload(
+                    environment, peer, rate, client, content, offer, delivery, () -> beginWait(this), this::fallBack);
+            onUrlRemoved = upload::moved;
+            upload.start();
         }
 
-        void end(RaftTransportException cause) {
-            SnapshotTransfer current;
-            synchronized (this) {
-                endCause = cause;
-                current = transfer;
+        private void post() {
+            onUrlRemoved = delivery::abort;
+            SnapshotContent content = SnapshotContent.ofPost(message, data);
+            // WIRE: like etcd, use chunked encoding even if the size is known. If the data turns out to have the wrong
+            // size, the request can then be aborted before the receiver sees a complete body.
+            BodyWriter body = new BodyWriter(environment, rate, content.asBody(), 0, content.length(), -1);
+            delivery.negotiated(false, Optional.empty());
+            delivery.meter().resumed(0);
+            client.post(delivery.url(), body, new SinglePost(peer.id(), delivery));
+        }
+
+        /** Puts inline data back into its MsgSnap, and queues that like any other message. */
+        private void sendAsMessage() {
+            onUrlRemoved = delivery::abort;
+            // After a fallback, the upload no longer handles an abort.
+            delivery.abortable(delivery::failed);
+            long bytes = data.size() + message.getSerializedSize();
+            int limit = environment.config().maxMessageBytes();
+            if (bytes > limit) {
+                delivery.dropped(
+                        DropReason.TOO_LARGE,
+                        new FrameTooLargeException("MsgSnap of " + bytes + " bytes exceeds the limit of " + limit
+                                + " bytes for a peer that is not a sidecar; send the data separately"));
+                return;
             }
-            if (current == null) {
-                fail(cause);
-            } else {
-                current.end(cause);
+            data.execute(() -> {
+                try {
+                    delivery.sendAsMessage(withData());
+                } catch (MemoryLimitException e) {
+                    delivery.dropped(DropReason.MEMORY_LIMIT, e);
+                }
+            });
+        }
+
+        private Message withData() throws IOException {
+            // The queue charges for the message once it is loaded.
+            try (Quota.Charge charge = environment.memory().snapshots().open()) {
+                charge.reserve(data.size());
+                ByteString all = data.readAll();
+                Message.Builder whole = message.toBuilder();
+                if (!all.isEmpty()) {
+                    whole.getSnapshotBuilder().setData(all);
+                }
+                return whole.build();
             }
         }
 
         void abortIfUrlRemoved() {
-            SnapshotTransfer current;
-            synchronized (this) {
-                current = transfer;
+            if (!delivery.isUrlListed()) {
+                onUrlRemoved.accept(PeerException.canceled("peer " + peer.id() + " is no longer at " + delivery.url()));
             }
-            if (current != null && !delivery.isUrlListed()) {
-                current.moved(PeerException.canceled("peer " + peer.id() + " is no longer at " + delivery.url()));
-            }
-        }
-
-        /** Fails a snapshot that has no running transfer. */
-        private void fail(RaftTransportException cause) {
-            delivery.failed(cause);
-            finish(() -> outcome.completeExceptionally(cause));
-        }
-
-        /** Only the first call counts, because a snapshot can be ended repeatedly, and while it is starting. */
-        private void finish(Runnable completion) {
-            if (isFinished.getAndSet(true)) {
-                return;
-            }
-            synchronized (running) {
-                queued.remove(this);
-            }
-            // Release the slot asynchronously. Releasing it starts the next snapshot, so a long queue of failing
-            // snapshots would otherwise recurse until the stack overflows.
-            environment.executor().execute(() -> release(this));
-            data.close(() -> {
-                if (inFlight.remove(this)) {
-                    unreserve(group());
-                }
-                completion.run();
-            });
         }
     }
 }

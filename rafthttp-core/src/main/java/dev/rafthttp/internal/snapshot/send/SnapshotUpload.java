@@ -32,8 +32,6 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -49,7 +47,7 @@ import org.slf4j.event.Level;
  *
  * <p>Thread-safe. The {@link #owner} executor owns the state.
  */
-final class SnapshotUpload implements SnapshotTransfer {
+final class SnapshotUpload {
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotUpload.class);
 
@@ -65,7 +63,10 @@ final class SnapshotUpload implements SnapshotTransfer {
      */
     private static final int MAX_EXTENSIONS = 19;
 
-    /** How often lost data is sent again. That counts as progress, so the deadline would never end such a cycle. */
+    /**
+     * How often data that the receiver has lost is sent again. Resending counts as progress, so the deadline alone would
+     * never stop an upload whose data is always lost.
+     */
     private static final int MAX_REWINDS = 3;
 
     private static final long MIN_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -109,7 +110,6 @@ final class SnapshotUpload implements SnapshotTransfer {
     private final PartSize partSize = new PartSize();
     private final Backoff backoff;
     private final Backoff waitPolls;
-    private final CompletableFuture<Void> outcome = new CompletableFuture<>();
 
     private State state = State.SENDING;
     private Completion completion = Completion.NOT_REQUESTED;
@@ -145,8 +145,8 @@ final class SnapshotUpload implements SnapshotTransfer {
 
     /**
      * @param onWaiting called when the transfer is complete, unless the outcome is known by then
-     * @param fallback called if the peer does not support uploads. In that case, no data has been read and this
-     *     transfer never completes
+     * @param fallback called if the peer does not support uploads. In that case, no data has been read, and the
+     *     delivery has not ended
      */
     SnapshotUpload(
             PeerEnvironment environment,
@@ -173,19 +173,18 @@ final class SnapshotUpload implements SnapshotTransfer {
         waitPolls = new Backoff(Math.min(MIN_BACKOFF_NANOS, maxPollNanos), maxPollNanos, environment.random());
     }
 
-    @Override
-    public CompletionStage<Void> send() {
+    /** Starts the upload, which records its outcome in the delivery. Call once. */
+    void start() {
+        delivery.abortable(this::abort);
         post(() -> {
             resetDeadline();
             delivery.meter().enter(SnapshotProgress.State.RESUMING);
             ticks = environment.scheduler().repeat(() -> post(this::tick), TICK_NANOS, TICK_NANOS);
             offer();
         });
-        return outcome;
     }
 
-    @Override
-    public void end(RaftTransportException cause) {
+    private void abort(RaftTransportException cause) {
         post(() -> {
             // The node may hold the snapshot as soon as completion is requested. Until then, the receiver keeps the
             // partial upload for a later attempt.
@@ -201,8 +200,8 @@ final class SnapshotUpload implements SnapshotTransfer {
         });
     }
 
-    @Override
-    public void moved(RaftTransportException cause) {
+    /** Resumes at another URL, because the one in use no longer belongs to the peer. */
+    void moved(RaftTransportException cause) {
         post(() -> retry(RetryReason.CONNECTION, cause));
     }
 
@@ -219,7 +218,7 @@ final class SnapshotUpload implements SnapshotTransfer {
         });
     }
 
-    /** Returns an executor for events that are void if the current step is abandoned. */
+    /** Returns an executor that ignores its events once the current step has been abandoned. */
     private Executor inThisAttempt() {
         int current = attempt;
         return event -> post(() -> {
@@ -331,8 +330,10 @@ final class SnapshotUpload implements SnapshotTransfer {
         long start = now();
         long end = offset + partBytes();
         UploadDigest next = digest.copy();
-        PartEncoder encoder = new PartEncoder(environment, delivery, next, compression);
-        BodyWriter body = new BodyWriter(environment.scheduler(), rate, delivery, content, offset, end, encoder);
+        // The receiver stores only whole blocks, so they are small at a low rate.
+        int blockBytes = rate.pieceBytes((int) Math.min(BodyWriter.BUFFER_BYTES, end - offset));
+        PartEncoder encoder = new PartEncoder(environment, delivery, content, end, blockBytes, next, compression);
+        BodyWriter body = new BodyWriter(environment, rate, encoder, offset, end, encoder.encodedLength(end - offset));
         request(new Part(id(), offset, body), response -> {
             timeoutMultiplier = 1;
             // A proxy may read a part at once and forward it slowly, so the whole part must fit in the timeouts.
@@ -352,7 +353,6 @@ final class SnapshotUpload implements SnapshotTransfer {
             } else {
                 stop();
                 delivery.delivered();
-                outcome.complete(null);
             }
         });
     }
@@ -432,7 +432,7 @@ final class SnapshotUpload implements SnapshotTransfer {
             case NOT_RUNNING, NO_NODE, SENDER_NOT_FOUND, TOO_MANY_CONNECTIONS, POST_OUT_OF_MEMORY, SNAPSHOTS_TOO_MANY ->
                 retry(RetryReason.BUSY, cause);
             case OUTCOME_UNKNOWN -> {
-                // A proxy may have repeated the request. If asking again does not help, the peer does not know either.
+                // A proxy may have repeated the request, so retry once. If the outcome is still unknown, fail.
                 if (completion == Completion.RESPONSE_LOST) {
                     fail(cause);
                 } else {
@@ -443,10 +443,12 @@ final class SnapshotUpload implements SnapshotTransfer {
                 delivery.begun();
                 // If the response to an earlier completion request was lost, the snapshot may have been delivered
                 // despite this rejection.
-                if (completion != Completion.RESPONSE_LOST) {
+                if (completion == Completion.RESPONSE_LOST) {
+                    fail(cause);
+                } else {
+                    stop();
                     delivery.rejected(cause);
                 }
-                fail(cause);
             }
         }
     }
@@ -464,9 +466,9 @@ final class SnapshotUpload implements SnapshotTransfer {
     }
 
     /**
-     * A proxy also responds like this while it has no route to the peer, so only the peer's own response is trusted
-     * immediately. If a proxy keeps blocking uploads, separate data can still be posted. Inline data has no such
-     * fallback, because the proxy cannot tell whether the peer is a sidecar.
+     * Falls back at once only if the peer itself responded, because a proxy also returns 404 while it has no route to
+     * the peer. If a proxy keeps blocking uploads, separate data can still be posted. Inline data then fails, because
+     * the proxy's response does not show whether the peer is a sidecar.
      */
     private void onUnsupported(boolean isFromPeer, RaftTransportException cause) {
         if (accepted == null && (isFromPeer || (isLastAttempt() && !offer.inline()))) {
@@ -553,7 +555,6 @@ final class SnapshotUpload implements SnapshotTransfer {
         if (state != State.DONE) {
             stop();
             delivery.failed(cause);
-            outcome.completeExceptionally(cause);
         }
     }
 

@@ -1,7 +1,10 @@
 package dev.rafthttp.internal.snapshot.send;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.internal.concurrent.LimitedExecutor;
+import dev.rafthttp.internal.io.Buffers;
 import dev.rafthttp.internal.log.Failures;
 import java.io.EOFException;
 import java.io.IOException;
@@ -79,6 +82,17 @@ final class SourceReader {
         if (end == size && read(end, ByteBuffer.allocate(1)) > 0) {
             throw new IOException("snapshot data exceeds its declared size of " + size + " bytes");
         }
+    }
+
+    /** Reads all of the data into memory. Call only from a task. */
+    ByteString readAll() throws IOException {
+        ByteBuffer all = ByteBuffer.allocate(Math.toIntExact(size));
+        long position = 0;
+        for (ByteBuffer piece : Buffers.split(all)) {
+            readFully(position, piece);
+            position += piece.limit();
+        }
+        return UnsafeByteOperations.unsafeWrap(all.array());
     }
 
     private int read(long position, ByteBuffer target) throws IOException {

@@ -21,6 +21,7 @@ import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.send.Poster;
 import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.RejectedException;
@@ -141,7 +142,7 @@ class SnapshotUploadTest {
         }
 
         @Override
-        public SnapshotTransfer post(BodyWriter body, SnapshotDelivery delivery) {
+        public void post(URI url, BodyWriter body, Poster.Outcome outcome) {
             throw new AssertionError("unexpected fallback to a single post");
         }
     }

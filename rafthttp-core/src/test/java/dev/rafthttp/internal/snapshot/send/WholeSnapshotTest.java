@@ -19,6 +19,7 @@ import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.context.PeerEnvironment;
+import dev.rafthttp.internal.peer.send.Poster;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.raftpb.Message;
 import java.net.URI;
@@ -65,7 +66,7 @@ class WholeSnapshotTest {
         }
 
         @Override
-        public SnapshotTransfer post(BodyWriter body, SnapshotDelivery delivery) {
+        public void post(URI url, BodyWriter body, Poster.Outcome outcome) {
             throw new AssertionError("unexpected separate data");
         }
     }
