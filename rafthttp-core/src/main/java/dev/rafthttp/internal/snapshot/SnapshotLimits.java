@@ -11,8 +11,8 @@ public final class SnapshotLimits {
     public static final int MAX_PER_GROUP = 8;
 
     /**
-     * Maximum number of snapshots per peer that wait for its node, or are being transferred and will. The sender polls
-     * for each about once per second.
+     * Maximum number of snapshots per peer that wait for the peer's node. The sender polls for each about once per
+     * second. It also counts its running transfers, because each of them may end up waiting.
      */
     public static final int MAX_WAITS = 128;
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records who may access each file of a {@link StagingDirectory}, and which files are unused. Whoever writes, closes or
- * deletes a file holds a <em>claim</em> on it, so that work needs no lock and delays only the file's next claim.
+ * deletes a file holds a <em>claim</em> on it. Disk access therefore needs no lock, and delays only the file's next claim.
  *
  * <p>A claim also holds the space that is reserved for its file and not written yet.
  *
@@ -27,16 +27,15 @@ final class FileClaims {
     /** The latest claim on each file. */
     @GuardedBy("this") private final Map<Path, Claim> latest = new HashMap<>();
 
-    @GuardedBy("this") private final Set<Claim> closing = new LinkedHashSet<>();
-
-    @GuardedBy("this") private final Set<Claim> cleaning = new LinkedHashSet<>();
+    /** The claims in the states {@code CLEANING} and {@code CLOSING}. */
+    @GuardedBy("this") private final Set<Claim> ending = new LinkedHashSet<>();
 
     @GuardedBy("this") private final Map<Path, Unused> unused = new TreeMap<>();
 
     /** The sum of the reservations of all claims that have not been released. */
     @GuardedBy("this") private long reservedBytes;
 
-    /** The reserved bytes that have ever been written. */
+    /** The total of all reserved bytes that have been written. It only grows. */
     @GuardedBy("this") private long writtenBytes;
 
     record Unused(Path file, long bytes, Instant modified) {}
@@ -45,23 +44,67 @@ final class FileClaims {
      * The files whose space can be reclaimed, now or soon.
      *
      * @param unused oldest first
-     * @param cleaning files that a thread is examining or deleting right now. It is safe to block until it is done
-     * @param closing files of ended transfers. Their release may need a thread, so no thread may block until then
      */
     record Reclaimable(List<Unused> unused, List<Claim> cleaning, List<Claim> closing) {}
 
+    private enum State {
+        IN_USE,
+        /** A running thread is examining or deleting the file, so other threads may block until it is done. */
+        CLEANING,
+        /** The transfer has ended. The release may still need a thread, so no thread may block until then. */
+        CLOSING,
+        RELEASED
+    }
+
+    /** Returns a claim that is granted when all earlier claims on the file have been released. */
+    synchronized Claim claim(Path file) {
+        Claim claim = new Claim(file, latest.get(file));
+        latest.put(file, claim);
+        unused.remove(file);
+        return claim;
+    }
+
+    /** Grants a claim to examine or delete a file on the current thread, unless the file is already claimed. */
+    synchronized Optional<Claim> claimForCleaning(Path file) {
+        if (latest.containsKey(file)) {
+            return Optional.empty();
+        }
+        Claim claim = claim(file);
+        claim.beginEnding(State.CLEANING);
+        return Optional.of(claim);
+    }
+
+    synchronized long reservedBytes() {
+        return reservedBytes;
+    }
+
+    synchronized long writtenBytes() {
+        return writtenBytes;
+    }
+
+    synchronized Reclaimable reclaimable() {
+        return new Reclaimable(
+                unused.values().stream()
+                        .sorted(Comparator.comparing(Unused::modified))
+                        .toList(),
+                ending.stream().filter(claim -> claim.state == State.CLEANING).toList(),
+                ending.stream()
+                        .filter(claim -> claim.state == State.CLOSING && !claim.isBlockedByTransfer())
+                        .toList());
+    }
+
     /** The exclusive right to access a file, from its grant to its release. */
-    static final class Claim {
+    final class Claim {
         private final Path file;
         private final CompletionStage<?> granted;
         private final CompletableFuture<Void> released = new CompletableFuture<>();
 
-        // Guarded by the FileClaims. Both are updated before the release is announced.
+        // Guarded by the FileClaims.
         private @Nullable Claim previous;
-        private boolean isReleased;
+        private State state = State.IN_USE;
 
         /** Guarded by the FileClaims. Keeps its last value after the release. */
-        private long reservedBytes;
+        private long reservation;
 
         private Claim(Path file, @Nullable Claim previous) {
             this.file = file;
@@ -80,112 +123,93 @@ final class FileClaims {
         CompletableFuture<Void> released() {
             return released;
         }
-    }
 
-    /** Returns a claim that is granted when all earlier claims on the file have been released. */
-    synchronized Claim claim(Path file) {
-        Claim claim = new Claim(file, latest.get(file));
-        latest.put(file, claim);
-        unused.remove(file);
-        return claim;
-    }
-
-    /** Grants a claim to examine or delete a file on the current thread, unless the file has another one. */
-    synchronized Optional<Claim> claimForCleaning(Path file) {
-        if (latest.containsKey(file)) {
-            return Optional.empty();
+        /** Announces that the claim will be released as soon as the disk allows. Has no effect after the release. */
+        void beginClosing() {
+            beginEnding(State.CLOSING);
         }
-        Claim claim = claim(file);
-        cleaning.add(claim);
-        return Optional.of(claim);
-    }
 
-    /** Announces that a claim will be released as soon as the disk allows. Has no effect after the release. */
-    synchronized void beginClosing(Claim claim) {
-        if (!claim.isReleased) {
-            closing.add(claim);
-        }
-    }
-
-    /**
-     * Raises a claim's reservation to {@code bytes}, if they are available.
-     *
-     * @param spareBytes reserved in addition, as far as that leaves three quarters of the remaining space to others
-     * @param freeBytes the measured free space
-     * @param writtenBefore {@link #writtenBytes} before that measurement, which may have missed the later writes
-     * @return the space that is available to the claim, including its own reservation
-     */
-    synchronized long reserve(Claim claim, long bytes, long spareBytes, long freeBytes, long writtenBefore) {
-        if (bytes <= claim.reservedBytes || claim.isReleased) {
-            return freeBytes;
-        }
-        long ofOthers = reservedBytes - claim.reservedBytes + writtenBytes - writtenBefore;
-        long available = Math.max(0, freeBytes - ofOthers);
-        if (available >= bytes) {
-            long reservation = bytes + Math.min(spareBytes, (available - bytes) / 4);
-            reservedBytes += reservation - claim.reservedBytes;
-            claim.reservedBytes = reservation;
-        }
-        return available;
-    }
-
-    /** Lowers a claim's reservation by bytes that are now in its file, or that will never be written. */
-    synchronized void consume(Claim claim, long bytes) {
-        if (!claim.isReleased) {
-            long consumed = Math.min(bytes, claim.reservedBytes);
-            claim.reservedBytes -= consumed;
-            reservedBytes -= consumed;
-            writtenBytes += consumed;
-        }
-    }
-
-    synchronized long reservedBytes(Claim claim) {
-        return claim.reservedBytes;
-    }
-
-    synchronized long reservedBytes() {
-        return reservedBytes;
-    }
-
-    synchronized long writtenBytes() {
-        return writtenBytes;
-    }
-
-    /**
-     * Releases a granted claim and its reservation. Idempotent.
-     *
-     * @param remains the file, or null if it does not exist
-     */
-    void release(Claim claim, @Nullable Unused remains) {
-        synchronized (this) {
-            reservedBytes -= claim.isReleased ? 0 : claim.reservedBytes;
-            claim.isReleased = true;
-            claim.previous = null;
-            closing.remove(claim);
-            cleaning.remove(claim);
-            if (latest.remove(claim.file, claim) && remains != null) {
-                unused.put(claim.file, remains);
+        private void beginEnding(State next) {
+            synchronized (FileClaims.this) {
+                if (state == State.IN_USE) {
+                    state = next;
+                    ending.add(this);
+                }
             }
         }
-        claim.released.complete(null);
-    }
 
-    synchronized Reclaimable reclaimable() {
-        return new Reclaimable(
-                unused.values().stream()
-                        .sorted(Comparator.comparing(Unused::modified))
-                        .toList(),
-                List.copyOf(cleaning),
-                closing.stream().filter(this::isEnding).toList());
-    }
+        /**
+         * Returns whether a running transfer holds an earlier claim on the file. That happens in a relay, when two of its
+         * members receive the same snapshot from one sender. No transfer may wait for such a claim, because it might be
+         * waiting for itself.
+         */
+        private boolean isBlockedByTransfer() {
+            return previous != null && (previous.state == State.IN_USE || previous.isBlockedByTransfer());
+        }
 
-    /**
-     * Returns whether the release depends on no live transfer, which might be the one that asks. A claim can queue behind
-     * a live one in a relay, whose members may receive the same snapshot from the same sender.
-     */
-    private synchronized boolean isEnding(@Nullable Claim claim) {
-        return claim == null
-                || claim.isReleased
-                || ((closing.contains(claim) || cleaning.contains(claim)) && isEnding(claim.previous));
+        /**
+         * Raises the reservation to {@code bytes}, if they are available.
+         *
+         * @param spareBytes reserved in addition, but at most a quarter of the space that remains
+         * @param freeBytes the measured free space
+         * @param writtenBefore {@link #writtenBytes} before that measurement, which may have missed the later writes
+         * @return the space that is available to the claim, including its own reservation
+         */
+        long reserve(long bytes, long spareBytes, long freeBytes, long writtenBefore) {
+            synchronized (FileClaims.this) {
+                if (bytes <= reservation || state == State.RELEASED) {
+                    return freeBytes;
+                }
+                long ofOthers = reservedBytes - reservation + writtenBytes - writtenBefore;
+                long available = Math.max(0, freeBytes - ofOthers);
+                if (available >= bytes) {
+                    long raised = bytes + Math.min(spareBytes, (available - bytes) / 4);
+                    reservedBytes += raised - reservation;
+                    reservation = raised;
+                }
+                return available;
+            }
+        }
+
+        /** Lowers the reservation by bytes that are now in the file. */
+        void consume(long bytes) {
+            synchronized (FileClaims.this) {
+                if (state != State.RELEASED) {
+                    long consumed = Math.min(bytes, reservation);
+                    reservation -= consumed;
+                    reservedBytes -= consumed;
+                    writtenBytes += consumed;
+                }
+            }
+        }
+
+        /** Releases the reserved space that will never be written. */
+        void releaseReservation() {
+            consume(Long.MAX_VALUE);
+        }
+
+        long reservation() {
+            synchronized (FileClaims.this) {
+                return reservation;
+            }
+        }
+
+        /**
+         * Releases the granted claim and its reservation. Idempotent.
+         *
+         * @param remains the file, or null if it does not exist
+         */
+        void release(@Nullable Unused remains) {
+            synchronized (FileClaims.this) {
+                reservedBytes -= state == State.RELEASED ? 0 : reservation;
+                state = State.RELEASED;
+                previous = null;
+                ending.remove(this);
+                if (latest.remove(file, this) && remains != null) {
+                    unused.put(file, remains);
+                }
+            }
+            released.complete(null);
+        }
     }
 }

@@ -11,7 +11,6 @@ import dev.rafthttp.internal.concurrent.FatalErrors;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.error.NodeDetachedException;
-import dev.rafthttp.internal.io.SafeFiles;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.node.LocalNode.Attachment;
@@ -33,6 +32,7 @@ import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Optional;
@@ -87,7 +87,10 @@ final class InboundUpload {
     private final long term;
     private final long index;
     private final Attachment attachment;
-    private final Path path;
+
+    /** The writer uses the file until the content is verified, and {@link #handOver} from then on. */
+    private final StagedFile file;
+
     private final UploadWriter writer;
     private final SnapshotMeter meter;
     private final Consumer<InboundUpload> onVerified;
@@ -101,10 +104,10 @@ final class InboundUpload {
     /** The sender's term in its latest offer, or 0 if unknown. A reelected sender resumes with a higher one. */
     private long senderTerm;
 
-    /** Whether the sender canceled during completion. It does not repeat that request if the sync is slow. */
+    /** Whether the sender canceled during completion. It sends that request only once, so it must be remembered. */
     private boolean isCanceled;
 
-    /** The snapshot that the node holds. A node that cannot be canceled holds it even after the upload has ended. */
+    /** The snapshot that the node holds. It outlives the upload if the node ignores the cancellation. */
     private @Nullable StagedSnapshot delivered;
 
     /** The request that is waiting for the current phase to end. */
@@ -113,11 +116,14 @@ final class InboundUpload {
     /** The final result, which is sent in response to any request that arrives after the upload has ended. */
     private UploadResponse result = Status.PENDING;
 
-    /** The response that was prepared for a held request. Its sender may have to repeat the request to collect it. */
+    /** The response to a held request. If that request was answered as pending, its repetition gets this response. */
     private @Nullable Prepared prepared;
 
-    /** @param sharesFailure whether it is an offer that would start the same upload again if it were repeated */
-    private record HeldRequest(Runnable repeat, Consumer<UploadResponse> responder, boolean sharesFailure) {}
+    /**
+     * @param getsResult whether the request is answered with the upload's result if that ends. This applies to an offer,
+     *     which would start a new upload and fail again if it were dispatched a second time
+     */
+    private record HeldRequest(Runnable repeat, Consumer<UploadResponse> responder, boolean getsResult) {}
 
     private record Prepared(UploadRequest request, UploadResponse response) {}
 
@@ -143,11 +149,10 @@ final class InboundUpload {
         term = offer.term();
         index = offer.index();
         attachment = environment.node().attachment();
-        path = directory.pathOf(sender.id(), offer);
+        file = directory.claim(directory.pathOf(sender.id(), offer));
         meter = sender.stats().newSnapshotMeter(Direction.INBOUND, group, term, index);
         meter.enter(State.RESUMING);
-        writer = new UploadWriter(
-                environment, directory, path, sender, meter, cause -> ifIncomplete(() -> failOnDisk(cause)));
+        writer = new UploadWriter(environment, file, sender, meter, cause -> ifIncomplete(() -> failOnDisk(cause)));
     }
 
     /** Returns the ID of the last accepted offer, or an empty string. */
@@ -207,7 +212,7 @@ final class InboundUpload {
 
     /** Returns whether the upload has not ended, and was offered for this partial file. */
     boolean uses(Path other) {
-        return !hasResult() && path.equals(other);
+        return !hasResult() && file.path().equals(other);
     }
 
     /**
@@ -290,7 +295,7 @@ final class InboundUpload {
         return collected.response;
     }
 
-    /** Returns whether the sender and the node that the upload began with are still there. Thread-safe. */
+    /** Returns whether the sender is still a peer, and the upload's node is still attached. Thread-safe. */
     boolean isConnected() {
         return !sender.isClosed() && attachment.isAttached();
     }
@@ -344,7 +349,7 @@ final class InboundUpload {
         CompletionStage<Void> outcome;
         try {
             deleteAbandoned();
-            Message message = extract(writer.file(), charge, staged.file());
+            Message message = extract(charge, staged.file());
             Envelope snapshot = new Envelope(sender.id(), group, message);
             sender.posts().countReceived(snapshot);
             owner.execute(() -> beginWait(staged));
@@ -395,9 +400,11 @@ final class InboundUpload {
     /**
      * Extracts the message from the uploaded content, and durably stores the remaining snapshot data in {@code target}.
      */
-    private Message extract(PartialFile file, Quota.Charge charge, Path target) throws IOException {
+    private Message extract(Quota.Charge charge, Path target) throws IOException {
         long end = file.length() - Long.BYTES;
-        long bytes = end < 0 ? -1 : file.readBefore(file.length(), Long.BYTES).getLong();
+        long bytes = end < 0
+                ? -1
+                : file.readFully(end, ByteBuffer.allocate(Long.BYTES)).getLong();
         int limit = environment.config().maxMessageBytes();
         if (bytes < 0 || bytes > Math.min(limit, end)) {
             throw RejectedException.explained(
@@ -406,7 +413,8 @@ final class InboundUpload {
                             + " bytes, message size limit " + limit + " bytes)");
         }
         charge.reserve(bytes);
-        Message message = parse(UnsafeByteOperations.unsafeWrap(file.readBefore(end, (int) bytes)), charge);
+        ByteBuffer encoded = file.readFully(end - bytes, ByteBuffer.allocate((int) bytes));
+        Message message = parse(UnsafeByteOperations.unsafeWrap(encoded), charge);
         try {
             // Sync before renaming. The sync is slow, and if the process crashes during it, the upload can still be
             // resumed from the original file.
@@ -416,12 +424,9 @@ final class InboundUpload {
                         RejectionReason.UNKNOWN_UPLOAD, "peer " + sender.id() + " has been removed or closed");
             }
             // Rename the file, so that no upload can resume from it after the snapshot has been passed to Raft.
-            SafeFiles.rename(path, target);
-            file.truncate(end - bytes);
-            file.sync();
-            file.close();
+            file.moveTo(target, end - bytes);
         } catch (IOException e) {
-            throw RejectedException.notSaved(StagingDirectory.explain(e, target));
+            throw RejectedException.notSaved(e);
         }
         return message;
     }
@@ -518,7 +523,7 @@ final class InboundUpload {
         meter.end(
                 result instanceof Rejection rejected ? Optional.of(rejected.detail()) : Optional.empty(),
                 writer.receivedBytes());
-        if (held != null && held.sharesFailure) {
+        if (held != null && held.getsResult) {
             respondToHeld(result);
         }
         enter(Phase.ENDED);

@@ -14,13 +14,11 @@ import dev.rafthttp.internal.snapshot.receive.FileClaims.Reclaimable;
 import dev.rafthttp.internal.snapshot.receive.FileClaims.Unused;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.time.Instant;
@@ -82,8 +80,8 @@ public final class StagingDirectory {
     private final FileClaims claims = new FileClaims();
     private volatile boolean isListed;
 
-    /** The snapshots of unknown size that are being written, oldest first. */
-    private final Deque<StagedSnapshot> unsized = new ConcurrentLinkedDeque<>();
+    /** The files of unknown size that are being written, oldest first. */
+    private final Deque<StagedFile> unsized = new ConcurrentLinkedDeque<>();
 
     private final AtomicReference<@Nullable Shortage> shortage = new AtomicReference<>();
 
@@ -91,7 +89,7 @@ public final class StagingDirectory {
      * A rejection of a snapshot for lack of space.
      *
      * @param nanoTime when it happened, by {@link System#nanoTime}
-     * @param neededBytes the part of the snapshot that did not fit, as far as it was known
+     * @param neededBytes the size of the reservation that failed
      */
     public record Shortage(long nanoTime, long neededBytes, long availableBytes) {}
 
@@ -110,7 +108,7 @@ public final class StagingDirectory {
                 .sum();
     }
 
-    /** Returns the last rejection for lack of space, unless a snapshot that large has been stored since. Never blocks. */
+    /** Returns the last rejection for lack of space, until a snapshot of that size has been stored. Never blocks. */
     public Optional<Shortage> shortage() {
         return Optional.ofNullable(shortage.get());
     }
@@ -130,7 +128,7 @@ public final class StagingDirectory {
         return callReceiver("freeBytes", receiver::freeBytes);
     }
 
-    /** Whatever the receiver throws becomes a storage failure, which every caller must expect anyway. */
+    /** Converts whatever the receiver throws to an {@link IOException}, which every caller already handles. */
     private static <T> T callReceiver(String name, Interrupts.Call<T, IOException> method) throws IOException {
         try {
             return Interrupts.callUserCode(method);
@@ -162,14 +160,9 @@ public final class StagingDirectory {
         return PREFIX + UUID.randomUUID() + TEMPORARY_SUFFIX;
     }
 
-    /** See {@link FileClaims#claim}. Does not block. */
-    Claim claim(Path file) {
-        return claims.claim(file);
-    }
-
-    /** See {@link FileClaims#beginClosing}. Does not block. */
-    void beginClosing(Claim claim) {
-        claims.beginClosing(claim);
+    /** Claims a file, which the caller must close. Does not block; see {@link FileClaims#claim}. */
+    StagedFile claim(Path file) {
+        return new StagedFile(this, claims.claim(file));
     }
 
     /** Releases a granted claim, even if this method throws. A file that still exists becomes unused. */
@@ -178,7 +171,7 @@ public final class StagingDirectory {
         try {
             remains = examine(claim.file()).orElse(null);
         } finally {
-            claims.release(claim, remains);
+            claim.release(remains);
         }
     }
 
@@ -190,13 +183,6 @@ public final class StagingDirectory {
         } catch (NoSuchFileException e) {
             return Optional.empty();
         }
-    }
-
-    /** Opens or creates a file that only its owner can read. */
-    static FileChannel open(Path file) throws IOException {
-        SafeFiles.createDirectories(file.toAbsolutePath().resolveSibling(""));
-        return SafeFiles.openPrivate(
-                file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
     }
 
     /** Deletes expired partial files, and temporary files left by a crash. */
@@ -241,148 +227,103 @@ public final class StagingDirectory {
     }
 
     /**
-     * Reserves space for the next bytes of a file. If necessary, deletes the oldest unused files. If the bytes are
-     * reserved already, only checks that other code has not used their space.
+     * Reserves space for the next bytes of a file, and reclaims space if necessary. If the bytes are reserved already,
+     * only checks that other code has not used their space.
      *
      * @param bytes unsigned
-     * @return the number of bytes that may be written before the next call, at most {@link #STRIDE_BYTES}
-     * @throws RejectedException if deleting all unused files would not free enough space. No files are deleted
-     *     in that case
-     */
-    long reserve(Claim claim, long bytes) throws IOException {
-        return grant(claim, bytes, makeRoom(claim, bytes, 0));
-    }
-
-    /**
-     * Like {@link #reserve}, for a caller that can also wait, without a thread, for files that are being closed.
-     *
-     * @throws SpacePendingException if the bytes may fit after that
-     */
-    long tryReserve(Claim claim, long bytes) throws IOException, SpacePendingException {
-        Room room = makeRoom(claim, bytes, 0);
-        if (mayFree(room.ending, needed(bytes) - room.bytes)) {
-            throw new SpacePendingException(CompletableFuture.anyOf(releases(room.ending.stream())));
-        }
-        return grant(claim, bytes, room);
-    }
-
-    /**
-     * Like {@link #reserve}, for a snapshot of unknown size. If space is short, it evicts those that began later, so
-     * that they do not all fail half written.
-     *
      * @param spareBytes reserved in addition if there is room, to save measurements
+     * @return the number of bytes that may be written before the next call, at most {@link #STRIDE_BYTES}
+     * @throws RejectedException if the bytes do not fit. For an upload, it may only mean that the directory {@linkplain
+     *     #isBusy is busy}. No unused file is deleted in either case
      */
-    long reserveUnsized(StagedSnapshot snapshot, Claim claim, long bytes, long spareBytes) throws IOException {
-        while (true) {
-            // Look first, so that a snapshot that is deleted in between is either evicted or measured as free.
-            List<StagedSnapshot> all = List.copyOf(unsized);
-            Room room = makeRoom(claim, bytes, spareBytes);
-            int age = all.indexOf(snapshot);
-            if (room.bytes >= bytes || age < 0 || age == all.size() - 1) {
-                return grant(claim, bytes, room);
-            }
-            all.get(all.size() - 1).evict();
+    long reserve(StagedFile file, long bytes, long spareBytes) throws IOException {
+        SafeFiles.createDirectories(root());
+        long needed = bytes < 0 ? Long.MAX_VALUE : bytes;
+        long free = reserveIfFree(file.claim(), needed, spareBytes);
+        if (free < needed) {
+            list();
         }
+        while (free < needed) {
+            // Measure last, so that a file that is deleted in between cannot be missing from both figures.
+            List<StagedFile> younger = youngerUnsized(file);
+            Reclaimable files = claims.reclaimable();
+            free = reserveIfFree(file.claim(), needed, spareBytes);
+            if (free >= needed) {
+                break;
+            }
+            long available =
+                    free + files.unused().stream().mapToLong(Unused::bytes).sum();
+            long missing = needed - available;
+            if (missing <= 0) {
+                delete(files.unused().stream().limit(1));
+            } else if (mayFree(files.cleaning().stream(), missing)) {
+                CompletableFuture.anyOf(releases(files.cleaning().stream())).join();
+            } else if (!younger.isEmpty()) {
+                // The oldest snapshot of unknown size wins. Otherwise they could all fail half written.
+                younger.get(younger.size() - 1).evict();
+            } else if (nameOf(file.path()).matches()
+                    && mayFree(Stream.concat(files.cleaning().stream(), files.closing().stream()), missing)) {
+                // Only an upload can wait for a closing file, because it needs no thread to wait.
+                throw RejectedException.explained(
+                        RejectionReason.SNAPSHOTS_TOO_MANY, "waiting for the disk space of an ended transfer");
+            } else {
+                shortage.set(new Shortage(System.nanoTime(), needed, available));
+                throw RejectedException.explained(
+                        RejectionReason.INSUFFICIENT_STORAGE,
+                        "not enough disk space or quota: " + Long.toUnsignedString(bytes) + " more bytes needed, "
+                                + available + " available");
+            }
+        }
+        return Math.min(file.claim().reservation(), Math.min(free, STRIDE_BYTES));
     }
 
-    /** Ranks a snapshot of unknown size behind the current ones. Does not block. */
-    void addUnsized(StagedSnapshot snapshot) {
-        unsized.add(snapshot);
+    /** Returns whether a rejected reservation may succeed once the file of an ended transfer has been closed. */
+    static boolean isBusy(RejectedException rejected) {
+        return rejected.rejection().reason() == RejectionReason.SNAPSHOTS_TOO_MANY;
+    }
+
+    /** Registers a file of unknown size, which older ones may evict. Does not block. */
+    void addUnsized(StagedFile file) {
+        unsized.add(file);
     }
 
     /** Does not block. */
-    void removeUnsized(StagedSnapshot snapshot) {
-        unsized.remove(snapshot);
+    void removeUnsized(StagedFile file) {
+        unsized.remove(file);
     }
 
-    /** See {@link FileClaims#consume}. Does not block. */
-    void consume(Claim claim, long bytes) {
-        claims.consume(claim, bytes);
+    /** Returns the files of unknown size that were created after this one. Empty if its own size is known. */
+    private List<StagedFile> youngerUnsized(StagedFile file) {
+        return unsized.stream().dropWhile(other -> !other.equals(file)).skip(1).toList();
     }
 
-    /** Returns a rejection for lack of space if a full disk explains a storage failure, and otherwise that failure. */
-    static IOException explain(IOException failure, Path file) {
-        // WIRE: a sender recognizes etcd's text for a full disk, also where the response has no status for it.
-        return SafeFiles.isOutOfSpace(failure, file)
-                ? RejectedException.explained(
-                        RejectionReason.INSUFFICIENT_STORAGE,
-                        "no space left on device (" + Failures.brief(failure) + ")")
-                : failure;
-    }
-
-    private static long needed(long unsignedBytes) {
-        return unsignedBytes < 0 ? Long.MAX_VALUE : unsignedBytes;
-    }
-
-    /**
-     * @param bytes the available space. If that is not enough, it includes the unused files
-     * @param ending the claims whose release may add to it
-     */
-    private record Room(long bytes, List<Claim> ending) {}
-
-    private Room makeRoom(Claim claim, long bytes, long spareBytes) throws IOException {
-        SafeFiles.createDirectories(root());
-        long needed = needed(bytes);
-        long free = reserveIfFree(claim, needed, spareBytes);
-        if (free >= needed) {
-            return new Room(free, List.of());
-        }
-        list();
-        while (true) {
-            // Measure last, so that a file that is deleted in between cannot be missing from both figures.
-            Reclaimable files = claims.reclaimable();
-            free = reserveIfFree(claim, needed, spareBytes);
-            if (free >= needed) {
-                return new Room(free, List.of());
-            }
-            long unused = files.unused().stream().mapToLong(Unused::bytes).sum();
-            if (unused >= needed - free) {
-                delete(files.unused().stream().limit(1));
-            } else if (mayFree(files.cleaning(), needed - free - unused)) {
-                CompletableFuture.anyOf(releases(files.cleaning().stream())).join();
-            } else {
-                return new Room(
-                        free + unused,
-                        Stream.concat(files.cleaning().stream(), files.closing().stream())
-                                .toList());
-            }
-        }
-    }
-
-    /** Measures the free space, and then does what {@link FileClaims#reserve} describes. */
+    /** Measures the free space, and then calls {@link Claim#reserve}. */
     private long reserveIfFree(Claim claim, long bytes, long spareBytes) throws IOException {
         while (true) {
             long written = claims.writtenBytes();
-            long available = claims.reserve(claim, bytes, spareBytes, freeBytes(), written);
-            // What was written during the measurement may have been counted twice.
+            long available = claim.reserve(bytes, spareBytes, freeBytes(), written);
+            // Bytes that were written during the measurement may have been counted twice. Measure again if that
+            // matters.
             if (available >= bytes || claims.writtenBytes() - written < bytes - available) {
                 return available;
             }
         }
     }
 
-    /** Returns whether the claims may hold that much space. A file that has lost its name may still hold any amount. */
-    private boolean mayFree(List<Claim> ending, long bytes) throws IOException {
+    /**
+     * Returns whether releasing the claims could free this many bytes. A file that was deleted or renamed, but is not
+     * closed yet, cannot be measured, and is assumed to be large enough.
+     */
+    private static boolean mayFree(Stream<Claim> ending, long bytes) throws IOException {
         long missing = bytes;
-        for (Claim claim : ending) {
-            missing -= claims.reservedBytes(claim);
+        for (Claim claim : ending.toList()) {
+            missing -= claim.reservation();
             missing -= examine(claim.file()).map(Unused::bytes).orElse(missing);
             if (missing <= 0) {
                 return true;
             }
         }
         return false;
-    }
-
-    private long grant(Claim claim, long bytes, Room room) throws RejectedException {
-        if (room.bytes < needed(bytes)) {
-            shortage.set(new Shortage(System.nanoTime(), needed(bytes), room.bytes));
-            throw RejectedException.explained(
-                    RejectionReason.INSUFFICIENT_STORAGE,
-                    "not enough disk space or quota: " + Long.toUnsignedString(bytes) + " more bytes needed, "
-                            + room.bytes + " available");
-        }
-        return Math.min(claims.reservedBytes(claim), Math.min(room.bytes, STRIDE_BYTES));
     }
 
     private static CompletableFuture<?>[] releases(Stream<Claim> claims) {

@@ -6,7 +6,6 @@ import dev.rafthttp.internal.codec.BlockReader;
 import dev.rafthttp.internal.concurrent.LimitedExecutor;
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
-import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.CompressionContexts;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.context.PeerEnvironment;
@@ -16,6 +15,7 @@ import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.protocol.UploadResponse;
 import dev.rafthttp.internal.protocol.UploadResponse.Accepted;
 import dev.rafthttp.internal.protocol.UploadResponse.Status;
+import dev.rafthttp.internal.snapshot.UploadDigest;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
@@ -24,34 +24,33 @@ import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.spi.Compression;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Does the disk work of one {@link InboundUpload}: loads its partial file, appends each intact block, verifies the
- * content, and closes the file.
+ * content, and closes the file. If a power failure has corrupted the file, the sender detects that from its digest.
  *
  * <p>Thread-safe, and no method blocks. The state is confined to the {@link #disk} executor, which also runs the
  * callbacks. Each upload has its own, so a slow file delays no other upload.
  */
 final class UploadWriter {
-    private static final Logger LOG = LoggerFactory.getLogger(UploadWriter.class);
+    /** The maximum size of one read while the file is loaded. */
+    private static final int READ_BYTES = 128 << 10;
+
+    /** How often an offer retries its reservation while the directory is busy. The offer is pending meanwhile. */
+    private static final long BUSY_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final PeerEnvironment environment;
     private final Executor disk;
-    private final StagingDirectory directory;
-    private final Claim claim;
+    private final StagedFile file;
     private final Peer sender;
     private final SnapshotMeter meter;
     private final Consumer<Throwable> onFailure;
@@ -62,10 +61,12 @@ final class UploadWriter {
 
     private volatile long receivedBytes;
 
-    /** Null until the first offer is handled. */
-    private @Nullable PartialFile file;
+    /** The digest of the file's content. */
+    private final UploadDigest digest = new UploadDigest();
 
-    // The terms of the last offer.
+    private boolean isLoaded;
+
+    // What the last accepted offer has established.
     private String id = "";
     private long announced;
     private Optional<Compression> compression = Optional.empty();
@@ -74,37 +75,26 @@ final class UploadWriter {
     private @Nullable BlockReader part;
     private long partOffset;
 
-    /** Bytes that may be written before free space is checked again. */
-    private long allowance;
-
-    private long syncedUpTo;
-
     /** Completes when the latest background sync has returned. */
     private CompletableFuture<Void> sync = CompletableFuture.completedFuture(null);
 
-    private interface Work {
-        void run() throws IOException;
-    }
-
     /**
-     * Claims the file, which must be released with {@link #close}.
+     * Takes over a claimed file, which must be released with {@link #close}.
      *
      * @param onFailure called instead of the callback of the work that failed
      */
     UploadWriter(
             PeerEnvironment environment,
-            StagingDirectory directory,
-            Path path,
+            StagedFile file,
             Peer sender,
             SnapshotMeter meter,
             Consumer<Throwable> onFailure) {
         this.environment = environment;
-        this.directory = directory;
+        this.file = file;
         this.sender = sender;
         this.meter = meter;
         this.onFailure = onFailure;
         disk = new LimitedExecutor(environment.executor(), 1);
-        claim = directory.claim(path);
     }
 
     /** Returns the number of bytes that this writer has appended. */
@@ -112,51 +102,62 @@ final class UploadWriter {
         return receivedBytes;
     }
 
-    /** Returns the file. Others may use it only between its {@linkplain #verify verification} and {@link #close}. */
-    PartialFile file() {
-        return Objects.requireNonNull(file);
-    }
-
-    private void execute(Work work) {
-        disk.execute(() -> attempt(work));
-    }
-
-    private void attempt(Work work) {
-        try {
-            if (!isStopped) {
-                work.run();
+    private void execute(DiskWork work) {
+        disk.execute(() -> {
+            try {
+                if (!isStopped) {
+                    work.run();
+                }
+            } catch (Throwable e) {
+                fail(e);
             }
-        } catch (Throwable e) {
-            fail(e);
-        }
+        });
     }
 
     private void fail(Throwable cause) {
         if (!isStopped) {
             isStopped = true;
-            onFailure.accept(cause instanceof IOException io ? StagingDirectory.explain(io, claim.file()) : cause);
+            onFailure.accept(cause);
         }
     }
 
     /** Accepts an offer as soon as the file's previous user has released it, and reserves the remaining space. */
     void accept(Offer offer, Consumer<Accepted> then) {
-        claim.granted()
+        file.claim()
+                .granted()
                 .thenRun(() -> execute(() -> {
                     closePart();
                     id = "";
-                    if (file == null) {
-                        file = new PartialFile(claim.file());
-                        file.load(() -> isStopped);
+                    if (!isLoaded) {
+                        isLoaded = true;
+                        load();
                     }
-                    try {
-                        if (!isStopped) {
-                            directory.tryReserve(claim, Math.max(0, offer.length() - file().length()));
-                            then.accept(begin(offer));
-                        }
-                    } catch (SpacePendingException e) {
-                        e.released().thenRun(() -> accept(offer, then));
+                    if (!isStopped) {
+                        reserve(offer, then);
                     }
                 }));
+    }
+
+    /** Opens the file, and hashes the content that an earlier attempt has left. */
+    private void load() throws IOException {
+        file.open();
+        ByteBuffer piece = ByteBuffer.allocate((int) Math.min(READ_BYTES, file.length()));
+        for (long position = 0; position < file.length() && !isStopped; position += piece.limit()) {
+            piece.clear().limit((int) Math.min(piece.capacity(), file.length() - position));
+            digest.update(file.readFully(position, piece));
+        }
+    }
+
+    private void reserve(Offer offer, Consumer<Accepted> then) throws IOException {
+        try {
+            file.reserveUpTo(offer.length());
+            then.accept(begin(offer));
+        } catch (RejectedException e) {
+            if (!StagingDirectory.isBusy(e)) {
+                throw e;
+            }
+            environment.scheduler().schedule(() -> execute(() -> reserve(offer, then)), BUSY_RETRY_NANOS);
+        }
     }
 
     private Accepted begin(Offer offer) {
@@ -171,15 +172,15 @@ final class UploadWriter {
                 .map(contexts::counted);
         return new Accepted(
                 id,
-                file().length(),
-                file().digest(),
+                file.length(),
+                digest.value(),
                 compression.map(Compression::name).stream().toList());
     }
 
     /**
      * Stores a piece of a part, after all earlier ones.
      *
-     * @param ifStopped runs instead of the responder, after the callback that announced the reason
+     * @param ifStopped runs instead of the responder if the writer has stopped, after its failure or verification callback
      */
     void write(PartData data, Consumer<UploadResponse> responder, Runnable ifStopped) {
         disk.execute(() -> {
@@ -201,7 +202,7 @@ final class UploadWriter {
         if (!data.id().equals(id)) {
             return InboundUpload.lost();
         }
-        if (data.position() == 0 && data.offset() == file().length()) {
+        if (data.position() == 0 && data.offset() == file.length()) {
             closePart();
             if (compression.isPresent()
                     && !environment.memory().compressionContexts().isAvailable()) {
@@ -223,10 +224,13 @@ final class UploadWriter {
             return damaged(String.valueOf(e.getMessage()));
         } catch (FrameTooLargeException e) {
             throw RejectedException.explained(RejectionReason.INVALID_UPLOAD, String.valueOf(e.getMessage()));
-        } catch (SpacePendingException e) {
-            // WIRE: a part cannot be pending. After this rejection the sender offers again, and that request can.
+        } catch (RejectedException e) {
+            if (!StagingDirectory.isBusy(e)) {
+                throw e;
+            }
+            // WIRE: a part cannot be pending, but an offer can. This rejection makes the sender offer again.
             closePart();
-            return Rejection.explained(RejectionReason.SNAPSHOTS_TOO_MANY, String.valueOf(e.getMessage()));
+            return e.rejection();
         }
         syncIfDue();
         if (data.isLast()) {
@@ -242,12 +246,12 @@ final class UploadWriter {
     Rejection misplaced(PartData data) {
         return Rejection.explained(
                 RejectionReason.OFFSET_MISMATCH,
-                "received a part at offset " + data.offset() + ", but the upload is at offset " + file().length());
+                "received a part at offset " + data.offset() + ", but the upload is at offset " + file.length());
     }
 
     private void onChecksumMismatch() {
         sender.stats().checksumMismatch(Lane.PIPELINE);
-        meter.retried(RetryReason.DAMAGED, "checksum mismatch after byte " + file().length());
+        meter.retried(RetryReason.DAMAGED, "checksum mismatch after byte " + file.length());
     }
 
     private Rejection damaged(String problem) {
@@ -264,42 +268,30 @@ final class UploadWriter {
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // There is only one writer.
-    private void append(ByteBuffer content) throws IOException, SpacePendingException {
+    private void append(ByteBuffer content) throws IOException {
         int bytes = content.remaining();
-        if (file().length() + bytes > announced) {
+        if (file.length() + bytes > announced) {
             throw RejectedException.explained(
                     RejectionReason.INVALID_UPLOAD,
                     "part at offset " + partOffset + " exceeds the declared upload size of " + announced + " bytes");
         }
-        if (bytes > allowance) {
-            allowance = directory.tryReserve(claim, bytes);
-        }
-        file().append(content);
-        directory.consume(claim, bytes);
-        allowance -= bytes;
+        file.append(content);
+        digest.update(content);
         receivedBytes += bytes;
         meter.add(bytes);
     }
 
-    /**
-     * Syncs the file in the background while data is still arriving, so that the final sync has little left to write.
-     */
+    /** Starts a background sync, unless one is running. Parts never wait for it. */
     private void syncIfDue() {
-        PartialFile written = file();
-        if (sync.isDone() && written.length() - syncedUpTo >= StagingDirectory.STRIDE_BYTES) {
-            syncedUpTo = written.length();
-            CompletableFuture<Void> returned = new CompletableFuture<>();
-            sync = returned;
-            environment.executor().execute(() -> {
-                try {
-                    written.sync();
-                } catch (Throwable e) {
-                    // After the verification, the final sync reports this failure.
-                    disk.execute(() -> fail(e));
-                }
-                returned.complete(null);
-                execute(this::syncIfDue);
-            });
+        if (sync.isDone() && file.isSyncDue()) {
+            sync = file.syncInBackground(environment.executor())
+                    .exceptionally(failure -> {
+                        // After the verification, the final sync reports this failure.
+                        disk.execute(() -> fail(failure));
+                        return null;
+                    })
+                    .toCompletableFuture();
+            sync.thenRun(() -> execute(this::syncIfDue));
         }
     }
 
@@ -310,7 +302,7 @@ final class UploadWriter {
      */
     void verify(Complete request, Runnable ifIntact, Consumer<Rejection> ifIncomplete) {
         execute(() -> {
-            long length = file().length();
+            long length = file.length();
             if (request.length() != length) {
                 ifIncomplete.accept(Rejection.explained(
                         RejectionReason.OFFSET_MISMATCH,
@@ -318,7 +310,7 @@ final class UploadWriter {
                                 + " bytes"));
                 return;
             }
-            if (!request.digest().equals(file().digest())) {
+            if (!request.digest().equals(digest.value())) {
                 String reason = "content does not match its digest; discarded " + length + " bytes";
                 meter.retried(RetryReason.DAMAGED, reason);
                 throw RejectedException.explained(RejectionReason.DIGEST_MISMATCH, reason);
@@ -336,37 +328,20 @@ final class UploadWriter {
      * @return a stage that completes when the file has been released
      */
     CompletionStage<Void> close(boolean deletes) {
+        Claim claim = file.claim();
         if (isClosed.getAndSet(true)) {
             return claim.released();
         }
         isStopped = true;
-        directory.beginClosing(claim);
+        claim.beginClosing();
         claim.granted()
                 .thenRun(() -> disk.execute(() -> {
                     closePart();
                     // Nothing more is written, so the next upload need not wait for the sync to get the unused space.
-                    directory.consume(claim, Long.MAX_VALUE);
+                    claim.releaseReservation();
                     // Closing a file would block until its sync returns, and so occupy a second thread.
-                    sync.thenRun(() -> disk.execute(() -> release(deletes)));
+                    sync.thenRun(() -> disk.execute(() -> file.close(deletes)));
                 }));
         return claim.released();
-    }
-
-    private void release(boolean deletes) {
-        Path path = claim.file();
-        try {
-            try {
-                if (file != null) {
-                    file.close();
-                }
-                if (deletes || (Files.exists(path) && Files.size(path) == 0)) {
-                    Files.deleteIfExists(path);
-                }
-            } finally {
-                directory.release(claim);
-            }
-        } catch (IOException | RuntimeException e) {
-            LOG.warn("cannot clean up snapshot upload files: {}", Failures.brief(e));
-        }
     }
 }

@@ -53,13 +53,13 @@ public final class Uploads {
     private final PeerEnvironment environment;
     private final Executor owner;
 
-    /** Deletes the files that no upload waits for. */
+    /** Deletes expired and excess files in the background. */
     private final Executor cleaner;
 
     private final StagingDirectory directory;
     private final List<Cancellable> timers = new ArrayList<>();
 
-    /** The uploads that had no result at the last request. A request examines only these. */
+    /** The uploads in progress. Those that have ended are removed before each request is handled. */
     private final List<InboundUpload> uploads = new ArrayList<>();
 
     /** Each sender's uploads, including those that have ended recently, of which there can be thousands. */
@@ -203,8 +203,8 @@ public final class Uploads {
     }
 
     /**
-     * Keeps a deposed leader from taking back the space that its successor needs. Only an incomplete upload counts,
-     * because a cluster that is restored from a backup starts with lower terms.
+     * Rejects a deposed leader's offer, which would occupy the space that its successor needs. Only the terms of
+     * incomplete uploads are compared, because a cluster that is restored from a backup starts with lower terms.
      */
     private void rejectIfObsolete(Offer offer) throws RejectedException {
         for (InboundUpload other : uploads) {
@@ -297,7 +297,7 @@ public final class Uploads {
 
     /** Returns whether the upload can be forgotten. */
     private boolean dropIfIdle(InboundUpload upload) {
-        // A waiting sender is silent between its polls, however short this member's timeout is.
+        // Allow for the interval between a waiting sender's polls, which may exceed this member's timeout.
         long silenceNanos = upload.isWaiting() ? 2 * SnapshotLimits.MAX_WAIT_POLL_NANOS : 0;
         if (upload.idleNanos() <= timeoutNanos() + silenceNanos) {
             return false;
@@ -315,11 +315,7 @@ public final class Uploads {
         cleanUp(() -> directory.deleteExpired(environment.scheduler().now()));
     }
 
-    private interface Deletion {
-        void run() throws IOException;
-    }
-
-    private void cleanUp(Deletion deletion) {
+    private void cleanUp(DiskWork deletion) {
         cleaner.execute(() -> {
             try {
                 // After the close, the directory may belong to a new transport.

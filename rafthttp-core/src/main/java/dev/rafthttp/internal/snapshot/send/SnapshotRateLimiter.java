@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Limits the combined rate of a transport's outbound snapshots. Each transfer reserves one small piece at a time, so
- * the transfers take turns, and a stalled one uses nothing. Thread-safe.
+ * the transfers share the rate, and a stalled one uses none of it. Thread-safe.
  */
 public final class SnapshotRateLimiter {
     /** The lowest rate, in bytes per second; see {@code JettyRaftTransport.MIN_SNAPSHOT_RATE}. */
@@ -19,11 +19,11 @@ public final class SnapshotRateLimiter {
     /** Pieces are small, because each one is sent at full link speed and can delay heartbeats on the same link. */
     private static final int PIECES_PER_SECOND = 20;
 
-    /** Beyond this delay, pieces shrink in proportion, so that hundreds of transfers each get their turn in time. */
+    /** Beyond this delay, pieces shrink in proportion, so that none of hundreds of transfers waits too long. */
     private static final long LONG_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /**
-     * A transfer whose turn would come later sends one byte after this delay. WIRE: etcd aborts a request whose body
+     * A transfer that would have to wait longer sends one byte after this delay. WIRE: etcd aborts a request whose body
      * stalls for 5 s.
      */
     private static final long MAX_DELAY_NANOS = TimeUnit.SECONDS.toNanos(3);
