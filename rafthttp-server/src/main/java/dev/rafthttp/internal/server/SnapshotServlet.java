@@ -29,9 +29,12 @@ import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.eclipse.jetty.http.HttpVersion;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.ConnectionMetaData;
@@ -64,14 +67,13 @@ final class SnapshotServlet extends HttpServlet {
     @Override
     protected void service(HttpServletRequest request, HttpServletResponse response) throws IOException {
         try {
-            AdmittedPost post = admission.admitPost(request, response);
-            CompletableFuture<Void> senderGone = new CompletableFuture<>();
-            CompletionStage<Void> delivery = receive(post, request, senderGone);
+            Reception reception = new Reception(admission.admitPost(request, response), request);
+            CompletionStage<Void> delivery = reception.run();
             AsyncContext exchange = Exchanges.open(request);
             ConnectionMetaData connection = Exchanges.metaData(request);
             EndPoint endPoint = connection.getConnection().getEndPoint();
             ConnectionWatch watch = new ConnectionWatch(endPoint, () -> {
-                senderGone.complete(null);
+                reception.senderGone.complete(null);
                 endPoint.close();
             });
             if (!delivery.toCompletableFuture().isDone()
@@ -93,117 +95,102 @@ final class SnapshotServlet extends HttpServlet {
         if (failure == null) {
             Exchanges.respond(exchange, HttpServletResponse.SC_NO_CONTENT);
         } else {
+            FatalErrors.report(Failures.cause(failure));
             rejections.reject(exchange, rejectionFor(Failures.cause(failure)));
         }
     }
 
-    /** Stores the snapshot data and delivers the message to Raft. */
-    private CompletionStage<Void> receive(
-            AdmittedPost post, HttpServletRequest request, CompletionStage<Void> senderGone) throws IOException {
-        Optional<MemberId> peer = post.sender().map(Peer::id);
-        Optional<String> noSlot = slots.acquire(peer);
-        if (noSlot.isPresent()) {
-            throw new RejectedException(RejectionReason.SNAPSHOTS_TOO_MANY, noSlot.get());
-        }
-        // Reading blocks. From here on, the slots limit the threads, also for requests that name no sender.
-        UnauthenticatedExecutor.releaseCurrentThread();
-        Quota.Charge charge = post.quota().open();
-        // Hold the slot until the message is delivered, because a request that is waiting for Raft still holds its
-        // input buffer.
-        Runnable release = () -> {
-            charge.close();
-            slots.release(peer);
-        };
-        try {
-            return receive(post, newBody(request), charge, request, senderGone)
-                    .whenComplete((done, failure) -> release.run());
-        } catch (Throwable e) {
-            release.run();
-            throw e;
-        }
-    }
+    /** One request, and the resources that it holds until Raft has responded. */
+    private final class Reception {
+        private final AdmittedPost post;
+        private final HttpServletRequest request;
+        private final CompletableFuture<Void> senderGone = new CompletableFuture<>();
 
-    private SnapshotBody newBody(HttpServletRequest request) throws IOException {
-        return new SnapshotBody(
-                request.getInputStream(),
-                new MinDataRate(environment.config().access(), environment.scheduler()::nanoTime));
-    }
+        /** Run in reverse order when the request ends, with its failure or null. */
+        private final Deque<Consumer<@Nullable Throwable>> cleanups = new ArrayDeque<>();
 
-    private CompletionStage<Void> receive(
-            AdmittedPost post,
-            SnapshotBody body,
-            Quota.Charge charge,
-            HttpServletRequest request,
-            CompletionStage<Void> senderGone)
-            throws RejectedException {
-        Message message = body.readMessage(environment.config().maxMessageBytes(), charge);
-        Peer peer = admission.admitSnapshot(post, message, request);
-        if (peer.dialect() == Dialect.PUSH && environment.config().checksums() == Checksums.ON) {
-            throw notSaved(new IOException("checksums require a resumable upload"));
+        Reception(AdmittedPost post, HttpServletRequest request) {
+            this.post = post;
+            this.request = request;
         }
-        Envelope snapshot = new Envelope(peer.id(), Envelope.NO_GROUP, message);
-        if (uploads.isEmpty()) {
-            throw notSaved(new IOException("no snapshot receiver is configured"));
+
+        /** Stores the snapshot data and delivers the message to Raft. */
+        CompletionStage<Void> run() throws IOException {
+            try {
+                return receive().whenComplete((done, failure) -> end(failure));
+            } catch (Throwable e) {
+                end(e);
+                throw e;
+            }
         }
-        RaftNode node = post.attachment().node();
-        PeerException error =
-                node == null ? null : node.snapshotRejection(peer.id()).orElse(null);
-        if (node != null && error != null) {
-            node.snapshotAborted(snapshot, error);
-            throw new RejectedException(Rejection.abort(error), error);
+
+        private void end(@Nullable Throwable failure) {
+            cleanups.forEach(cleanup -> cleanup.accept(failure == null ? null : Failures.cause(failure)));
         }
-        SnapshotMeter meter = begin(message, peer);
-        CompletionStage<Void> delivery;
-        try {
+
+        private CompletionStage<Void> receive() throws IOException {
+            acquireSlot();
+            Quota.Charge charge = post.quota().open();
+            cleanups.push(failure -> charge.close());
+            SnapshotBody body = new SnapshotBody(
+                    request.getInputStream(),
+                    new MinDataRate(environment.config().access(), environment.scheduler()::nanoTime));
+            Message message = body.readMessage(environment.config().maxMessageBytes(), charge);
+            Peer peer = admission.admitSnapshot(post, message, request);
+            Envelope snapshot = new Envelope(peer.id(), Envelope.NO_GROUP, message);
+            checkStorable(peer, snapshot);
+
+            SnapshotMeter meter = begin(message, peer);
+            cleanups.push(failure -> meter.end(Optional.ofNullable(failure).map(Failures::brief), body.bytes()));
             meter.setTotal(request.getContentLengthLong());
             body.reportTo(meter::add);
-            delivery = store(post, snapshot, body, peer, request, senderGone);
-        } catch (Throwable e) {
-            meter.end(Optional.of(Failures.brief(e)), body.bytes());
-            throw e;
-        }
-        return delivery.whenComplete((done, failure) -> {
-            if (failure != null) {
-                FatalErrors.report(Failures.cause(failure));
-            }
-            meter.end(Optional.ofNullable(failure).map(Failures::cause).map(Failures::brief), body.bytes());
-        });
-    }
+            StagedSnapshot staged = store(body);
 
-    private CompletionStage<Void> store(
-            AdmittedPost post,
-            Envelope snapshot,
-            SnapshotBody body,
-            Peer peer,
-            HttpServletRequest request,
-            CompletionStage<Void> senderGone)
-            throws RejectedException {
-        StagedSnapshot staged;
-        try {
-            staged = uploads.orElseThrow().stage();
-        } catch (IOException e) {
-            throw notSaved(e);
-        }
-        senderGone.thenRun(staged::abandon);
-        try {
-            write(staged, body, Math.max(0, request.getContentLengthLong() - body.bytes()));
             // Validate the sender again, because it may have been removed or updated while the data was being read.
-            admission.checkSnapshot(post, snapshot.message(), request);
+            admission.checkSnapshot(post, message, request);
             peer.posts().countReceived(snapshot);
-            return staged.deliver(peer.posts(), post.attachment(), snapshot, false)
-                    .whenComplete((done, failure) -> staged.discard());
-        } catch (Throwable e) {
-            staged.discard();
-            throw e;
+            return staged.deliver(peer.posts(), post.attachment(), snapshot, false);
         }
-    }
 
-    /** WIRE: etcd has one status for every failure to store the data, including a lack of space. */
-    private void write(StagedSnapshot staged, SnapshotBody body, long expectedBytes) throws RejectedException {
-        try {
-            staged.write(body, expectedBytes, environment.executor());
-        } catch (IOException e) {
-            throw notSaved(e);
+        /** Holds a slot until the message is delivered, because a request that waits for Raft keeps its input buffer. */
+        private void acquireSlot() throws RejectedException {
+            Optional<MemberId> peer = post.sender().map(Peer::id);
+            Optional<String> noSlot = slots.acquire(peer);
+            if (noSlot.isPresent()) {
+                throw new RejectedException(RejectionReason.SNAPSHOTS_TOO_MANY, noSlot.get());
+            }
+            cleanups.push(failure -> slots.release(peer));
+            // Reading blocks. From here on, the slots limit the threads, also for requests that name no sender.
+            UnauthenticatedExecutor.releaseCurrentThread();
+        }
+
+        private void checkStorable(Peer peer, Envelope snapshot) throws RejectedException {
+            if (peer.dialect() == Dialect.PUSH && environment.config().checksums() == Checksums.ON) {
+                throw notSaved(new IOException("checksums require a resumable upload"));
+            }
+            if (uploads.isEmpty()) {
+                throw notSaved(new IOException("no snapshot receiver is configured"));
+            }
+            RaftNode node = post.attachment().node();
+            PeerException error =
+                    node == null ? null : node.snapshotRejection(peer.id()).orElse(null);
+            if (node != null && error != null) {
+                node.snapshotAborted(snapshot, error);
+                throw new RejectedException(Rejection.abort(error), error);
+            }
+        }
+
+        private StagedSnapshot store(SnapshotBody body) throws RejectedException {
+            try {
+                StagedSnapshot staged = uploads.orElseThrow().stage();
+                cleanups.push(failure -> staged.discard());
+                senderGone.thenRun(staged::abandon);
+                staged.write(body, Math.max(0, request.getContentLengthLong() - body.bytes()), environment.executor());
+                return staged;
+            } catch (IOException e) {
+                // WIRE: etcd has one status for every failure to store the data, including a lack of space.
+                throw notSaved(e);
+            }
         }
     }
 
