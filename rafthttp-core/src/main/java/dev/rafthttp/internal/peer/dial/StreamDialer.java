@@ -74,9 +74,9 @@ final class StreamDialer {
     private long redialNanos;
 
     /**
-     * Whether the peer's return has given a dial a second chance, and no dial has opened or failed for good since. This
-     * limits how long messages wait for a peer that keeps returning but cannot be reached. A new process or node gets
-     * a chance of its own.
+     * Whether the lane has already kept its messages waiting past one dial because the peer became reachable. That is
+     * allowed once until a dial opens or fails, so that messages do not wait forever for a peer that keeps returning but
+     * cannot be dialed. A new process or node always extends the wait.
      */
     private boolean hasExtendedWait;
 
