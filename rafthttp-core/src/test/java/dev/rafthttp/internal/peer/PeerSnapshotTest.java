@@ -29,7 +29,10 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the Raft callbacks and metrics that result from snapshot transfers. */
 class PeerSnapshotTest {
@@ -79,6 +82,27 @@ class PeerSnapshotTest {
 
         assertThat(small.status(Lane.MSGAPP).sent()).isEqualTo(limit);
         assertThat(small.status(Lane.MSGAPP).dropped()).isEqualTo(Map.of(DropReason.QUEUE_FULL, 2L));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldFailResultOfGroupSnapshotWhetherQueuedOrWritten(boolean isWritten) {
+        PeerHarness grouped = new PeerHarness(builder -> builder.groups(true), false);
+        if (isWritten) {
+            Extensions groups = new Extensions(true, false, true, false, Optional.empty(), Optional.empty());
+            grouped.peer.streams().attach(StreamType.MSGAPP, new ScriptedSink().completeAtOnce(), groups, null);
+        }
+        SnapshotResult result = new SnapshotResult(progress -> {}, new CompletableFuture<>());
+        grouped.peer.send(new Envelope(ID, 7, SNAPSHOT), result);
+        grouped.settle();
+        grouped.pass(10);
+        assertThat(grouped.status(Lane.MSGAPP).sent()).isEqualTo(isWritten ? 1 : 0);
+        assertThat(result.outcome()).isNotDone();
+
+        grouped.peer.close();
+        grouped.settle();
+
+        assertThat(result.outcome()).isCompletedExceptionally();
     }
 
     @Test
