@@ -65,7 +65,7 @@ public record Rejection(
         return of(reason, detail, null);
     }
 
-    /** @param explanation appended to the response text in parentheses */
+    /** Returns a rejection whose response text ends with the explanation, in parentheses. */
     public static Rejection of(RejectionReason reason, String detail, @Nullable String explanation) {
         String text = explanation == null || WITHOUT_EXPLANATION.contains(reason)
                 ? reason.text()

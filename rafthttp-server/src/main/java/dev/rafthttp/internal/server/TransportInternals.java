@@ -23,14 +23,14 @@ import java.util.function.Function;
  * method blocks.
  */
 public interface TransportInternals extends RaftTransport {
-    /** @param transport a {@code JettyRaftTransport} */
+    /** Returns the internals of a {@code JettyRaftTransport}. */
     static TransportInternals of(RaftTransport transport) {
         return (TransportInternals) transport;
     }
 
     /** The internal methods of a transport's builder. */
     interface Builder {
-        /** @param builder a {@code JettyRaftTransport.Builder}, whose package depends on this one */
+        /** Returns the internals of a {@code JettyRaftTransport.Builder}, whose package depends on this one. */
         static Builder of(Object builder) {
             return (Builder) builder;
         }
