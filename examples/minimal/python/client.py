@@ -1,4 +1,4 @@
-"""A minimal client of the session protocol. docs/reference/session.md shows how to run it."""
+"""A minimal client of the session protocol. examples/minimal/README.md shows how to run it."""
 import asyncio, socket, sys, time
 from raft_pb2 import Message, MsgApp, MsgHeartbeat, MsgProp, MessageType
 from session_pb2 import FromNode, Goodbye, ToNode

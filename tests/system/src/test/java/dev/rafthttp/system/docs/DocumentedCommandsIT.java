@@ -94,7 +94,8 @@ class DocumentedCommandsIT {
                                     "CONTRIBUTING.md",
                                     "examples/README.md",
                                     "examples/java-raft/README.md",
-                                    "examples/library/README.md"),
+                                    "examples/library/README.md",
+                                    "examples/minimal/README.md"),
                             docs.map(page -> CHECKOUT.relativize(page).toString()))
                     .filter(name ->
                             name.endsWith(".md") && Stream.of(PAGE_PREFIXES).anyMatch(name::startsWith))
