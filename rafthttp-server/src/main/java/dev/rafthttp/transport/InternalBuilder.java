@@ -4,8 +4,8 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.http.HttpConnections;
-import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.node.RelayHooks;
+import dev.rafthttp.internal.node.ReportHandler;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.server.TransportObserver;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
@@ -37,7 +37,7 @@ final class InternalBuilder extends JettyRaftTransport.Builder implements Transp
 
     @Override
     public ListeningTransport buildFor(
-            RaftNode node, StagingDirectory snapshots, RelayHooks hooks, HttpConnections connections) {
-        return super.buildFor(node, snapshots, hooks, connections);
+            ReportHandler reports, StagingDirectory snapshots, RelayHooks hooks, HttpConnections connections) {
+        return super.buildFor(reports, snapshots, hooks, connections);
     }
 }

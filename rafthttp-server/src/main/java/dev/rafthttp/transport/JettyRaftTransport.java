@@ -24,8 +24,8 @@ import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.net.ProxyUrl;
-import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.node.RelayHooks;
+import dev.rafthttp.internal.node.ReportHandler;
 import dev.rafthttp.internal.server.TransportObserver;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import dev.rafthttp.internal.snapshot.send.SnapshotRateLimiter;
@@ -649,25 +649,21 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             return newTransport(
                     (config, all) -> new TransportRuntime(config, callback, all, RelayHooks.NONE),
                     Optional.ofNullable(snapshots),
-                    HttpConnections.DEFAULT,
-                    true);
+                    HttpConnections.DEFAULT);
         }
 
-        /** The sidecar and the relay have their own diagnoses, so their transports do not warn of misuse. */
         ListeningTransport buildFor(
-                RaftNode node, StagingDirectory directory, RelayHooks hooks, HttpConnections connections) {
+                ReportHandler reports, StagingDirectory directory, RelayHooks hooks, HttpConnections connections) {
             return newTransport(
-                    (config, all) -> new TransportRuntime(config, all, hooks, pool -> node),
+                    (config, all) -> new TransportRuntime(config, reports, all, hooks),
                     Optional.of(directory),
-                    connections,
-                    false);
+                    connections);
         }
 
         private ListeningTransport newTransport(
                 BiFunction<TransportConfig, List<TransportListener>, TransportRuntime> runtimes,
                 Optional<StagingDirectory> directory,
-                HttpConnections connections,
-                boolean warnsOfMisuse) {
+                HttpConnections connections) {
             TransportConfig config = checkedConfig();
             Optional<TransportObserver> observer =
                     Optional.ofNullable(observers).map(factory -> factory.apply(config));
@@ -675,7 +671,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             observer.ifPresent(all::add);
             observer.map(TransportObserver::listeners).ifPresent(all::addAll);
             ListeningTransport transport = new ListeningTransport(
-                    runtimes.apply(config, all), connections, addresses, directory, observer, warnsOfMisuse);
+                    runtimes.apply(config, all), connections, addresses, directory, observer);
             peers.forEach(transport::addPeer);
             return transport;
         }

@@ -14,7 +14,6 @@ import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.node.CallbackNode;
-import dev.rafthttp.internal.node.ExecutorHandoff;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.server.RaftHttpServer;
 import dev.rafthttp.internal.server.RaftServlets;
@@ -55,7 +54,6 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     private final RaftHttpServer server;
     private final UsageWarnings usage;
     private final Optional<TransportObserver> observer;
-    private final boolean warnsOfMisuse;
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
     private volatile Cancellable checks = Cancellable.NONE;
@@ -66,11 +64,9 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
             HttpConnections connections,
             List<InetSocketAddress> addresses,
             Optional<StagingDirectory> snapshots,
-            Optional<TransportObserver> observer,
-            boolean warnsOfMisuse) {
+            Optional<TransportObserver> observer) {
         this.observer = observer;
         this.runtime = runtime;
-        this.warnsOfMisuse = warnsOfMisuse;
         manager = new PeerManager(runtime);
         uploads = snapshots.map(directory -> new Uploads(runtime.environment(), directory));
         servlets = new RaftServlets(runtime.environment(), manager.registry(), uploads, runtime.tls());
@@ -103,28 +99,26 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
                 Interrupts.deferDuring(server::start);
             });
             Interrupts.deferDuring(() -> observer.ifPresent(TransportObserver::start));
-            if (warnsOfMisuse) {
-                startChecks();
-            }
+            // The sidecar and the relay have their own diagnoses.
+            runtime.callback().ifPresent(this::startChecks);
         } catch (Throwable e) {
             close();
             throw e;
         }
     }
 
-    private void startChecks() {
+    private void startChecks(CallbackNode node) {
         long interval = CallbackNode.CHECK_INTERVAL.toNanos();
-        checks = runtime.environment().scheduler().repeat(this::checkUsage, interval, interval);
+        checks = runtime.environment().scheduler().repeat(() -> checkUsage(node), interval, interval);
         if (!manager.registry().isRunning()) {
             // A callback has already closed the transport.
             checks.cancel();
         }
     }
 
-    private void checkUsage() {
+    private void checkUsage(CallbackNode node) {
         List<Peer> peers = manager.registry().all();
-        var stalledSince =
-                runtime.environment().raft().check(peers.stream().map(Peer::id).collect(Collectors.toSet()));
+        var stalledSince = node.check(peers.stream().map(Peer::id).collect(Collectors.toSet()));
         peers.forEach(peer -> peer.stats().stalledSince(stalledSince.apply(peer.id())));
         usage.check();
     }
@@ -133,16 +127,16 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     public void close() {
         // Shut down only once. The shutdown invokes user callbacks, which may call this method again.
         if (manager.beginClose()) {
-            runtime.environment().raft().onExecutor().ifPresent(this::stopReceiving);
+            runtime.callback().filter(CallbackNode::hasExecutor).ifPresent(this::stopReceiving);
             runtime.runShutdown(this::shutDown);
         }
     }
 
     /** Stops the calls on the node's executor, and the acknowledgement of messages that would only be dropped. */
-    private void stopReceiving(ExecutorHandoff handoff) {
+    private void stopReceiving(CallbackNode node) {
         // Suspend the uploads first, so that they resume after a restart. An upload fails if its node detaches.
         uploads.ifPresent(Uploads::close);
-        handoff.close();
+        node.close();
         runtime.environment().node().replace(null);
     }
 
@@ -248,7 +242,7 @@ final class ListeningTransport implements JettyRaftTransport, TransportInternals
     }
 
     private void checkStarted() {
-        if (warnsOfMisuse) {
+        if (runtime.callback().isPresent()) {
             usage.onSend();
         }
     }

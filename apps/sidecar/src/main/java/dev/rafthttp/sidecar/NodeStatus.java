@@ -18,8 +18,8 @@ import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.admin.state.SnapshotSpace;
 import dev.rafthttp.sidecar.peers.MemberNames;
 import dev.rafthttp.sidecar.peers.Peers;
-import dev.rafthttp.sidecar.session.Attachment;
-import dev.rafthttp.sidecar.session.SessionNode;
+import dev.rafthttp.sidecar.session.SessionReports;
+import dev.rafthttp.sidecar.session.Sessions;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.prometheus.metrics.model.registry.Collector;
 import java.util.List;
@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 /** Collects the sidecar's status for {@code GET /v1/status} and {@code /metrics}. Thread-safe. */
 final class NodeStatus implements AdminApi.Subject {
     private final JettyRaftTransport transport;
-    private final Attachment attachment;
+    private final Sessions sessions;
     private final Peers peers;
     private final NodeEvents events;
     private final SendFailures failures;
@@ -81,7 +81,7 @@ final class NodeStatus implements AdminApi.Subject {
 
     NodeStatus(
             JettyRaftTransport transport,
-            SessionNode.Parts node,
+            SessionReports.Parts node,
             NodeEvents events,
             SendFailures failures,
             SnapshotSpace snapshotSpace,
@@ -89,7 +89,7 @@ final class NodeStatus implements AdminApi.Subject {
             MemberNames names,
             int maxMessageBytes) {
         this.transport = transport;
-        this.attachment = node.attachment();
+        this.sessions = node.sessions();
         this.peers = node.peers();
         this.events = events;
         this.failures = failures;
@@ -110,7 +110,7 @@ final class NodeStatus implements AdminApi.Subject {
      */
     @Override
     public Optional<String> notReady() {
-        return attachment.isAttached() ? Optional.empty() : Optional.of("no node is attached; waiting for a session");
+        return sessions.isAttached() ? Optional.empty() : Optional.of("no node is attached; waiting for a session");
     }
 
     @Override
@@ -182,27 +182,27 @@ final class NodeStatus implements AdminApi.Subject {
                 Collectors.gauge(
                         "rafthttp_node_attached",
                         "Whether a node is attached (1) or not (0)",
-                        () -> attachment.isAttached() ? 1 : 0),
+                        () -> sessions.isAttached() ? 1 : 0),
                 Collectors.gauge(
                         "rafthttp_node_waiting_messages",
                         "Received messages queued for the node",
-                        () -> attachment.status().waiting()),
+                        () -> sessions.status().waiting()),
                 Collectors.gauge(
                         "rafthttp_node_backpressured_messages",
                         "Number of received messages blocking a stream or POST request until queue space is available",
-                        () -> attachment.status().backpressured()),
+                        () -> sessions.status().backpressured()),
                 Collectors.counter(
                         "rafthttp_node_taken_messages_total",
                         "Messages delivered to the node",
-                        () -> attachment.status().taken()),
+                        () -> sessions.status().taken()),
                 Collectors.counter(
                         "rafthttp_node_in_doubt_messages_total",
                         "Number of messages in flight when the connection to the node was lost",
-                        () -> attachment.status().inDoubt()),
+                        () -> sessions.status().inDoubt()),
                 Collectors.counter(
                         "rafthttp_node_discarded_messages_total",
                         "Received messages discarded because the node detached",
-                        () -> attachment.status().discarded()),
+                        () -> sessions.status().discarded()),
                 Collectors.counter(
                         "rafthttp_node_dropped_messages_total",
                         "Number of outgoing messages dropped before sending, by reason",
@@ -211,21 +211,21 @@ final class NodeStatus implements AdminApi.Subject {
                 Collectors.counter(
                         "rafthttp_node_merged_messages_total",
                         "Number of outgoing messages merged with an earlier one, by type",
-                        counter -> attachment.merged().forEach((type, messages) -> counter.add(messages, type)),
+                        counter -> sessions.merged().forEach((type, messages) -> counter.add(messages, type)),
                         "type"),
                 Collectors.rejectedPeerConnections(transport::rejectedConnections));
     }
 
     private Node node() {
-        Attachment.Status nodeQueue = attachment.status();
+        Sessions.Status nodeQueue = sessions.status();
         return new Node(
-                attachment.isAttached(),
+                sessions.isAttached(),
                 nodeQueue.waiting(),
                 nodeQueue.backpressured(),
                 nodeQueue.taken(),
                 nodeQueue.inDoubt(),
                 nodeQueue.discarded(),
                 events.unsent(),
-                attachment.merged());
+                sessions.merged());
     }
 }

@@ -29,13 +29,13 @@ import dev.rafthttp.sidecar.events.SnapshotEvents;
 import dev.rafthttp.sidecar.peers.MemberNames;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.sidecar.peers.Peers;
-import dev.rafthttp.sidecar.session.Attachment;
 import dev.rafthttp.sidecar.session.Incoming;
 import dev.rafthttp.sidecar.session.Outgoing;
 import dev.rafthttp.sidecar.session.OutgoingSnapshots;
 import dev.rafthttp.sidecar.session.SessionApi;
-import dev.rafthttp.sidecar.session.SessionNode;
+import dev.rafthttp.sidecar.session.SessionReports;
 import dev.rafthttp.sidecar.session.SessionThreads;
+import dev.rafthttp.sidecar.session.Sessions;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.UncheckedIOException;
@@ -80,7 +80,7 @@ public final class Sidecar implements Service {
     private final SnapshotEvents progress;
     private final StagingDirectory snapshots;
     private final JettyRaftTransport transport;
-    private final SessionNode.Parts node;
+    private final SessionReports.Parts node;
     private final AdminApi api;
     private OptionalLong drainStartNanos = OptionalLong.empty();
 
@@ -135,11 +135,11 @@ public final class Sidecar implements Service {
                 names::displayName,
                 (task, millis) -> scheduler.schedule(task, millis, TimeUnit.MILLISECONDS));
         progress = new SnapshotEvents(instruments.events(), instruments.raft(), options.member(), names, failures);
-        SessionNode sessionNode = new SessionNode(events, threads, this::node);
+        SessionReports reports = new SessionReports(events, threads, this::node);
         try {
             snapshots = new StagingDirectory(environment.store.apply(directories));
-            transport = newTransport(sessionNode);
-            node = newNode(sessionNode);
+            transport = newTransport(reports);
+            node = newNode();
         } catch (RuntimeException e) {
             directories.close();
             throw e instanceof UncheckedIOException ? new CannotRunException(String.valueOf(e.getMessage()), e) : e;
@@ -147,12 +147,12 @@ public final class Sidecar implements Service {
         api = newApi();
     }
 
-    private SessionNode.Parts node() {
+    private SessionReports.Parts node() {
         return node;
     }
 
     /** Creates the side that faces the peers. */
-    private JettyRaftTransport newTransport(SessionNode sessionNode) {
+    private JettyRaftTransport newTransport(SessionReports reports) {
         SidecarOptions.Cluster cluster = options.cluster();
 
         JettyRaftTransport.Builder builder = options.transport()
@@ -165,7 +165,7 @@ public final class Sidecar implements Service {
                 .closeTimeout(options.grace())
                 .listener(instruments.metrics().of(options.member()))
                 .listener(events)
-                .listener(sessionNode)
+                .listener(reports)
                 .listener(failures)
                 .listener(instruments.raft().linksOf(options.member()))
                 .listener(progress);
@@ -176,14 +176,14 @@ public final class Sidecar implements Service {
         HttpConnections connections =
                 environment.guard.map(FieldLimit.CONNECTIONS::with).orElse(FieldLimit.CONNECTIONS);
         return (JettyRaftTransport)
-                TransportInternals.Builder.of(builder).buildFor(sessionNode, snapshots, RelayHooks.NONE, connections);
+                TransportInternals.Builder.of(builder).buildFor(reports, snapshots, RelayHooks.NONE, connections);
     }
 
     /** Creates the side that faces the node. */
-    private SessionNode.Parts newNode(SessionNode sessionNode) {
+    private SessionReports.Parts newNode() {
         MemberId member = options.member();
         TransportInternals internals = TransportInternals.of(transport);
-        SessionListener sessions = instruments.extension().sessions();
+        SessionListener listener = instruments.extension().sessions();
         Peers peers = new Peers(
                 internals,
                 member,
@@ -193,20 +193,19 @@ public final class Sidecar implements Service {
                 options.transport().encoding().checksums(),
                 (voters, learners) -> {
                     instruments.raft().voters(voters);
-                    sessions.statedMembership(member, voters, learners);
+                    listener.statedMembership(member, voters, learners);
                 });
         Outgoing outgoing = new Outgoing(
                 member, peers, internals, instruments, options.transport().maxMessageBytes(), this::unsent);
 
-        return new SessionNode.Parts(
+        return new SessionReports.Parts(
                 peers,
-                new Incoming(member, instruments, internals, peers),
-                new Attachment(
+                new Sessions(
                         member,
                         internals,
                         peers,
                         outgoing,
-                        sessionNode,
+                        new Incoming(member, instruments, internals, peers),
                         sessionThreads,
                         environment.clock,
                         instruments),
@@ -215,7 +214,7 @@ public final class Sidecar implements Service {
 
     private void unsent(RoutedMessage message, DropReason reason, String error) {
         events.unsent(message, reason, error);
-        node.attachment().reportLoss(message.to(), message.group(), reason, error);
+        node.sessions().reportLoss(message.to(), message.group(), reason, error);
     }
 
     /** Creates the HTTP API, which also accepts the node's sessions. */
@@ -238,7 +237,7 @@ public final class Sidecar implements Service {
                 new SessionApi(
                         options.member(),
                         cluster.id(),
-                        node.attachment(),
+                        node.sessions(),
                         node.snapshots(),
                         maxMessageBytes,
                         sessionThreads),
@@ -292,12 +291,12 @@ public final class Sidecar implements Service {
     public void drain() {
         drainStartNanos = OptionalLong.of(System.nanoTime());
         api.drain(grace());
-        node.attachment().drain(grace());
+        node.sessions().drain(grace());
     }
 
     @Override
     public boolean isAttached() {
-        return node.attachment().isAttached();
+        return node.sessions().isAttached();
     }
 
     /** Returns the URLs on which the started sidecar listens for peers. */
@@ -337,7 +336,7 @@ public final class Sidecar implements Service {
             api.detach();
             transport.close();
         }
-        node.attachment()
+        node.sessions()
                 .reject(Goodbye.Reason.REASON_SHUTDOWN, "the sidecar is shutting down")
                 .toCompletableFuture()
                 .join();
@@ -356,7 +355,7 @@ public final class Sidecar implements Service {
                         .mapToLong(lane -> lane.queuedMessages() + lane.inFlight())
                         .sum();
                 int transfers = node.snapshots().size();
-                int incoming = node.attachment().status().waiting();
+                int incoming = node.sessions().status().waiting();
                 if (outgoing + transfers + incoming == 0) {
                     return true;
                 }

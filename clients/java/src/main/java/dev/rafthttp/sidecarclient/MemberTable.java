@@ -13,7 +13,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.concurrent.Stages;
 import dev.rafthttp.internal.net.PeerUrls;
-import dev.rafthttp.internal.node.RaftNode;
+import dev.rafthttp.internal.node.ReportHandler;
 import dev.rafthttp.internal.protocol.RemovalCheck;
 import dev.rafthttp.session.Member;
 import dev.rafthttp.session.Membership;
@@ -59,7 +59,7 @@ final class MemberTable {
 
     private record Change(long version, CompletableFuture<Void> result) {}
 
-    MemberTable(MemberId local, RaftNode node, Executor reports) {
+    MemberTable(MemberId local, ReportHandler node, Executor reports) {
         this.local = local;
         this.removed = new RemovalCheck(node::isIdRemoved);
         this.reports = reports;

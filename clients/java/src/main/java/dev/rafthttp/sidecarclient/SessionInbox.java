@@ -14,7 +14,6 @@ import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.internal.node.CallbackNode;
 import dev.rafthttp.internal.node.Dispatcher;
-import dev.rafthttp.internal.node.Handoff;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.util.Map;
@@ -38,12 +37,11 @@ final class SessionInbox implements Dispatcher.Handler {
      * The queues are larger than the library's, so that they hold all that Raft has in flight. A full one pauses the
      * whole session, and heartbeats then wait until the node has processed the entries in the sockets' buffers.
      */
-    private static final Handoff.Limits LIMITS =
-            new Handoff.Limits(Capacities.DEFAULT.queueMessages(), Integer.MAX_VALUE, 32 << 20);
+    private static final long QUEUE_BYTES = 32 << 20;
 
     private final ClientSession.Context context;
     private final BooleanSupplier isLive;
-    private final Handoff handoff;
+    private final Dispatcher.Context queues;
     private final CallbackNode node;
 
     /** Entries are added with this object's lock held. */
@@ -60,7 +58,13 @@ final class SessionInbox implements Dispatcher.Handler {
     SessionInbox(ClientSession.Context context, BooleanSupplier isLive) {
         this.context = context;
         this.isLive = isLive;
-        handoff = context.callbacks().handoff();
+        queues = new Dispatcher.Context(
+                context.memory(),
+                context.threads(),
+                System::nanoTime,
+                Capacities.DEFAULT.queueMessages(),
+                Integer.MAX_VALUE,
+                QUEUE_BYTES);
         node = context.callbacks();
     }
 
@@ -77,7 +81,7 @@ final class SessionInbox implements Dispatcher.Handler {
             dropped(envelope, DropReason.BACKLOG_FULL);
             return RaftCallback.ACCEPTED;
         }
-        // Like a selector, this thread submits the executor's task itself. The handoff outlives the session, so
+        // Like a selector, this thread submits the executor's task itself. The node outlives the session, so
         // reconnecting would not repair a failure there.
         context.supervisor().run(() -> IoThread.runTurn(() -> mayRead = target.dispatch(envelope)));
         return Objects.requireNonNullElse(mayRead, RaftCallback.ACCEPTED);
@@ -94,7 +98,7 @@ final class SessionInbox implements Dispatcher.Handler {
         if (isClosed) {
             return null;
         }
-        Dispatcher opened = handoff.newDispatcher(context.memory(), LIMITS, this);
+        Dispatcher opened = node.openDispatcher(queues, this);
         context.memory().peerAdded();
         dispatchers.put(sender, opened);
         return opened;
@@ -107,7 +111,7 @@ final class SessionInbox implements Dispatcher.Handler {
             return RaftCallback.ACCEPTED;
         }
         try {
-            CompletionStage<Void> accepted = requireStage(node.process(envelope));
+            CompletionStage<Void> accepted = node.process(envelope);
             if (Stages.isDone(accepted)) {
                 return RaftCallback.ACCEPTED;
             }
@@ -146,16 +150,12 @@ final class SessionInbox implements Dispatcher.Handler {
 
     /** @param isInline whether the message was sent with its data, and not with {@code sendSnapshot} */
     CompletionStage<Void> deliverSnapshot(Envelope snapshot, boolean isInline) throws Exception {
-        return handoff.call(snapshot, () -> {
+        return node.call(snapshot, () -> {
             if (!isLive.getAsBoolean()) {
                 throw new IOException("the session with the sidecar ended");
             }
-            return requireStage(isInline ? node.process(snapshot) : node.processStored(snapshot));
+            return isInline ? node.process(snapshot) : node.processStored(snapshot);
         });
-    }
-
-    private static CompletionStage<Void> requireStage(CompletionStage<Void> result) {
-        return Objects.requireNonNull(result, "RaftCallback.process returned null");
     }
 
     Set<MemberId> senders() {

@@ -24,7 +24,6 @@ import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.node.CallbackNode;
-import dev.rafthttp.internal.node.ExecutorHandoff;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.Hello;
@@ -401,15 +400,14 @@ public final class SidecarClient implements RaftTransport {
 
     @Override
     public void close() {
-        Optional<ExecutorHandoff> onExecutor = context.callbacks().onExecutor();
-        onExecutor.ifPresent(ExecutorHandoff::close);
+        context.callbacks().close();
         stop(null);
         if (!context.reports().isCurrentThread()) {
             // The caller may shut its executor down next, so submit the last reports first.
             CompletableFuture.allOf(outboundSnapshots.allReported(), stopped.exceptionally(failure -> null))
                     .completeOnTimeout(null, REPORT_TIMEOUT.toNanos(), NANOSECONDS)
                     .join();
-            onExecutor.ifPresent(handoff -> handoff.flush(REPORT_TIMEOUT.toMillis()));
+            context.callbacks().flush(REPORT_TIMEOUT.toMillis());
         }
     }
 

@@ -331,7 +331,7 @@ public final class PeerManager {
     }
 
     /**
-     * Detaches the current Raft node, which at first is the one that the transport was built with. Closes that node's
+     * Detaches the current Raft node, if there is one. Closes that node's
      * inbound streams, discards the messages that wait for it, and fails its posts and snapshots. Sending and reports
      * are not affected.
      *

@@ -14,8 +14,8 @@ import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.memory.CgroupLimit;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.node.CallbackNode;
-import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.node.RelayHooks;
+import dev.rafthttp.internal.node.ReportHandler;
 import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsReloader;
@@ -59,6 +59,7 @@ public final class TransportRuntime implements AutoCloseable {
     private final SystemScheduler scheduler;
     private final Optional<TlsReloader> tls;
 
+    private final Optional<CallbackNode> callback;
     private final PeerEnvironment environment;
     private final ContextLoader loader = ContextLoader.current();
     private final OwnThreads ownThreads = new OwnThreads(loader);
@@ -90,16 +91,20 @@ public final class TransportRuntime implements AutoCloseable {
     }
 
     /**
-     * Creates a runtime for any node.
+     * Creates the runtime of an application that attaches its own nodes. None is attached at first.
      *
-     * @param node creates the node, given the transport's executor
      * @throws IllegalArgumentException if the peer TLS files are invalid
      */
     public TransportRuntime(
+            TransportConfig config, ReportHandler reports, List<TransportListener> listeners, RelayHooks hooks) {
+        this(config, listeners, hooks, pool -> reports);
+    }
+
+    private TransportRuntime(
             TransportConfig config,
             List<TransportListener> listeners,
             RelayHooks hooks,
-            Function<Executor, RaftNode> node) {
+            Function<Executor, ReportHandler> application) {
         this.config = config;
         String name = name();
         threads = config.executor()
@@ -110,8 +115,15 @@ public final class TransportRuntime implements AutoCloseable {
         executor =
                 new TransportThreads(threads instanceof BorrowedPool borrowed ? borrowed::executeOrFallBack : threads);
         tls = config.tls().map(files -> reloader(files, usage(files, hooks)));
-        environment =
-                new PeerEnvironment(config, node.apply(executor), scheduler, executor, new Random(), listeners, hooks);
+        ReportHandler reports = application.apply(executor);
+        callback = reports instanceof CallbackNode node ? Optional.of(node) : Optional.empty();
+        environment = new PeerEnvironment(
+                config, callback.orElse(null), reports, scheduler, executor, new Random(), listeners, hooks);
+    }
+
+    /** Returns the node of an application that embeds the library, or empty in a sidecar or relay. */
+    public Optional<CallbackNode> callback() {
+        return callback;
     }
 
     private String name() {
@@ -288,7 +300,7 @@ public final class TransportRuntime implements AutoCloseable {
         CloseDeadline left = closing();
         Interrupts.runUninterruptibly("close-" + name(), () -> stopPool(left));
         executor.awaitPending(left.leftMillis());
-        environment.raft().onExecutor().ifPresent(handoff -> handoff.flush(left.leftMillis()));
+        callback.ifPresent(node -> node.flush(left.leftMillis()));
         scheduler.close();
     }
 

@@ -17,7 +17,7 @@ import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.memory.MemoryBudget;
-import dev.rafthttp.internal.node.RaftNode;
+import dev.rafthttp.internal.node.ReportHandler;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.Optional;
 import java.util.Set;
@@ -52,7 +52,7 @@ public final class RaftReports {
     /** The log admits this many failures at a time, so that each method can have a line. */
     private static final int REPORT_METHODS = 4;
 
-    private final RaftNode raft;
+    private final ReportHandler raft;
     private final Executor executor;
     private final Executor serial;
     private final Scheduler clock;
@@ -64,11 +64,11 @@ public final class RaftReports {
     private record Drop(MemberId peer, long group, DropReason reason) {}
 
     /** @param executor runs the callbacks. Must not reject tasks */
-    public RaftReports(RaftNode raft, Executor executor, Scheduler clock) {
+    public RaftReports(ReportHandler raft, Executor executor, Scheduler clock) {
         this(raft, executor, new LimitedExecutor(executor, 1), clock);
     }
 
-    private RaftReports(RaftNode raft, Executor executor, Executor serial, Scheduler clock) {
+    private RaftReports(ReportHandler raft, Executor executor, Executor serial, Scheduler clock) {
         this.raft = raft;
         this.executor = executor;
         this.serial = serial;
@@ -81,7 +81,7 @@ public final class RaftReports {
      *
      * @param serial runs tasks in order. It may use the calling thread if the callback is thread-safe and never blocks
      */
-    public static RaftReports on(Executor serial, RaftNode raft, Scheduler clock) {
+    public static RaftReports on(Executor serial, ReportHandler raft, Scheduler clock) {
         return new RaftReports(raft, serial, serial, clock);
     }
 

@@ -9,21 +9,26 @@ import dev.rafthttp.internal.queue.Flow;
 import dev.rafthttp.internal.queue.MessageQueue;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongSupplier;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /**
  * The proposals and group messages of one peer that wait for Raft. An incomplete stage holds only the later messages of
  * its {@link Flow}, and what does not fit is dropped, so that one group delays no other. The number of held flows is
  * limited too.
  *
- * <p>Thread-safe, but only one thread at a time may call {@link #deliverNext}. No lock is held while the handler runs.
+ * <p>Thread-safe, but only one thread at a time may call {@link #deliver}. No lock is held while the handler runs.
  */
-final class Backlog {
+final class Backlog implements CallbackScheduler.Source {
     private final MemoryBudget budget;
     private final MessageQueue queue;
     private final Dispatcher.Handler handler;
-    private final Runnable onResumed;
+    private final Consumer<CallbackScheduler.Source> scheduler;
+
+    /** Cleared before the queue is read, so that a message is either seen or schedules another delivery. */
+    private final AtomicBoolean isScheduled = new AtomicBoolean();
 
     /**
      * The number of messages being processed. It is incremented before a message is removed from the queue, so that
@@ -31,17 +36,12 @@ final class Backlog {
      */
     private final AtomicInteger inProgress = new AtomicInteger();
 
-    /** @param onResumed runs when a stage completes and its flow has more messages, on the thread that completed it */
-    Backlog(
-            MemoryBudget budget,
-            int maxFlowMessages,
-            LongSupplier clock,
-            Dispatcher.Handler handler,
-            Runnable onResumed) {
-        this.budget = budget;
+    /** @param scheduler arranges for one call of {@link #deliver}, on another thread */
+    Backlog(Dispatcher.Context context, Dispatcher.Handler handler, Consumer<CallbackScheduler.Source> scheduler) {
+        this.budget = context.budget();
         this.handler = handler;
-        this.onResumed = onResumed;
-        this.queue = new MessageQueue(budget, maxFlowMessages, clock, this::dropped);
+        this.scheduler = scheduler;
+        this.queue = new MessageQueue(budget, context.backlogMessages(), context.clock(), this::dropped);
     }
 
     private void dropped(QueuedMessage message, DropReason reason) {
@@ -77,8 +77,26 @@ final class Backlog {
         return true;
     }
 
+    /** Requests the delivery of the queued messages. */
+    void schedule() {
+        if (!isScheduled.get() && isScheduled.compareAndSet(false, true)) {
+            scheduler.accept(this);
+        }
+    }
+
+    @Override
+    public void deliver(BooleanSupplier onDelivered) {
+        isScheduled.set(false);
+        while (deliverNext()) {
+            if (!onDelivered.getAsBoolean()) {
+                schedule();
+                return;
+            }
+        }
+    }
+
     /** Delivers the next queued message whose flow is not held. Returns false if there is none. */
-    boolean deliverNext() {
+    private boolean deliverNext() {
         Envelope next;
         Flow flow;
         int others;
@@ -123,7 +141,7 @@ final class Backlog {
     private void resumeAfter(CompletionStage<Void> processed, Flow flow) {
         processed.whenComplete((result, failure) -> {
             if (resume(flow)) {
-                onResumed.run();
+                schedule();
             }
         });
     }

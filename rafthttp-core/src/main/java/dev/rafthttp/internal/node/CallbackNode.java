@@ -8,12 +8,18 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.memory.ChargeLedger;
+import dev.rafthttp.internal.queue.QueuedMessage;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -21,12 +27,14 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The node of an application. It calls the application's callback, and warns of the application's mistakes. Calls pass
- * a {@link Handoff}, a {@link BlockingWatch} and a {@link StageWatch}. Thread-safe.
+ * The node of an application, in the library or in the sidecar's client. It calls the application's callback, on the
+ * application's executor if there is one, and warns of a callback that {@linkplain BlockingWatch blocks} or {@linkplain
+ * StageWatch stalls}. Thread-safe.
  */
-public final class CallbackNode implements RaftNode {
+public final class CallbackNode implements RaftNode, ReportHandler {
     /** How often {@link #check} must be called. Counting checks instead of time ignores a pause of the process. */
     public static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
 
@@ -39,10 +47,14 @@ public final class CallbackNode implements RaftNode {
     private final RateLimitedLogger log;
     private final BlockingWatch blocking;
     private final StageWatch stages;
-    private final Optional<ExecutorHandoff> onExecutor;
-    private final Handoff handoff;
     private final RaftCallback callback;
     private final ChargeLedger ledger;
+
+    /** Null if the callback runs on the transport's threads. */
+    private final @Nullable CallbackScheduler scheduler;
+
+    /** A snapshot may occupy the executor for long, which is not a stall. */
+    private volatile boolean isProcessingSnapshot;
 
     // Owned by the timer.
     private long checkedProgress;
@@ -65,41 +77,73 @@ public final class CallbackNode implements RaftNode {
         log = new RateLimitedLogger(CallbackNode.class, clock);
         blocking = new BlockingWatch(clock);
         stages = new StageWatch(clock);
-        onExecutor = executor.map(present -> {
-            Executor watched = blocking.ofExecute(task -> present.execute(supervisor.apply(task)));
-            BooleanSupplier isShutDown = () -> present instanceof ExecutorService service && service.isShutdown();
-            return new ExecutorHandoff(new TurnScheduler(watched, isShutDown, pool, clock), clock);
-        });
-        handoff = Handoff.of(onExecutor, pool, clock);
+        scheduler = executor.map(present -> {
+                    Executor watched = blocking.ofExecute(task -> present.execute(supervisor.apply(task)));
+                    BooleanSupplier isShutDown =
+                            () -> present instanceof ExecutorService service && service.isShutdown();
+                    return new CallbackScheduler(watched, isShutDown, pool, clock);
+                })
+                .orElse(null);
     }
 
-    public Handoff handoff() {
-        return handoff;
+    public boolean hasExecutor() {
+        return scheduler != null;
+    }
+
+    @Override
+    public Dispatcher openDispatcher(Dispatcher.Context context, Dispatcher.Handler handler) {
+        return scheduler == null
+                ? new DirectDispatcher(context, handler)
+                : new ExecutorDispatcher(scheduler, context, handler);
+    }
+
+    /** Runs a method that processes a post or snapshot on the callback's thread, with the priority of its message. */
+    public CompletionStage<Void> call(Envelope envelope, Callable<CompletionStage<Void>> method) throws Exception {
+        if (scheduler == null) {
+            return method.call();
+        }
+        Message message = envelope.message();
+        boolean isSnapshot = message.getType() == MessageType.MsgSnap;
+        var call = new QueuedCall(message, isSnapshot ? () -> callForSnapshot(method) : method, new CompletableFuture<>());
+        scheduler.add(call, QueuedMessage.isBulk(envelope));
+        return call.result();
+    }
+
+    private CompletionStage<Void> callForSnapshot(Callable<CompletionStage<Void>> method) throws Exception {
+        isProcessingSnapshot = true;
+        try {
+            return method.call();
+        } finally {
+            isProcessingSnapshot = false;
+        }
     }
 
     /** Begins a call, which may block only if it runs on the application's executor. */
     private BlockingWatch.Call begin() {
-        return onExecutor.isPresent() ? BlockingWatch.Call.UNWATCHED : blocking.begin();
+        return hasExecutor() ? BlockingWatch.Call.UNWATCHED : blocking.begin();
     }
 
-    /** The message must have passed the {@link #handoff}. */
+    /** Must be called by the handler of a dispatcher, or through {@link #call}. */
     @Override
     public CompletionStage<Void> process(Envelope envelope) throws Exception {
         BlockingWatch.Call call = begin();
         try {
-            return stages.watch(
-                    envelope,
-                    ChargeLedger.IS_ENABLED
-                            ? ledger.during(() -> callback.process(envelope))
-                            : callback.process(envelope));
+            CompletionStage<Void> accepted = ChargeLedger.IS_ENABLED
+                    ? ledger.during(() -> callback.process(envelope))
+                    : callback.process(envelope);
+            return stages.watch(envelope, requireStage(accepted));
         } finally {
             call.end();
         }
     }
 
+    private static CompletionStage<Void> requireStage(CompletionStage<Void> result) {
+        return Objects.requireNonNull(result, "RaftCallback.process returned null");
+    }
+
     @Override
     public CompletionStage<Void> processPost(Envelope envelope) throws Exception {
-        return handoff.call(envelope, () -> process(envelope));
+        return call(envelope, () -> process(envelope));
     }
 
     @Override
@@ -114,16 +158,16 @@ public final class CallbackNode implements RaftNode {
 
     @Override
     public CompletionStage<Void> processSnapshot(Envelope snapshot, SnapshotFile file) throws IOException {
-        return file.store(stored -> handoff.call(stored, () -> processStored(stored)));
+        return file.store(stored -> call(stored, () -> processStored(stored)));
     }
 
-    /** Processes a MsgSnap whose data has been stored. The message must have passed the {@link #handoff}. */
+    /** Processes a MsgSnap whose data has been stored. Must be called through {@link #call}. */
     public CompletionStage<Void> processStored(Envelope snapshot) throws Exception {
         BlockingWatch.Call call = begin();
         try {
-            return ChargeLedger.IS_ENABLED
+            return requireStage(ChargeLedger.IS_ENABLED
                     ? ledger.during(() -> callback.processSnapshot(snapshot))
-                    : callback.processSnapshot(snapshot);
+                    : callback.processSnapshot(snapshot));
         } finally {
             call.end();
         }
@@ -159,26 +203,48 @@ public final class CallbackNode implements RaftNode {
     }
 
     @Override
-    public Optional<ExecutorHandoff> onExecutor() {
-        return onExecutor;
-    }
-
-    @Override
     public Optional<Executor> reportExecutor() {
-        return onExecutor.map(ExecutorHandoff::reportExecutor);
+        return scheduler == null ? Optional.empty() : Optional.of(scheduler::report);
     }
 
-    @Override
+    /** Stops delivering messages on the executor, and fails the calls that wait for it. Reports are still delivered. */
+    public void close() {
+        if (scheduler != null) {
+            scheduler.close();
+        }
+    }
+
+    /**
+     * Waits until the executor has accepted a task for the reports so far, so that it may be shut down. Does not wait
+     * for that task to run. Call after {@link #close}.
+     */
+    public void flush(long millis) {
+        if (scheduler != null) {
+            scheduler.flush(millis);
+        }
+    }
+
+    /**
+     * Warns if the callback has begun to block or stall. Call from one timer, while the transport is running.
+     *
+     * @param peers the current peers and remotes
+     * @return since when a peer's messages have been waiting for the node, if that counts as a mistake
+     */
     public Function<MemberId, Optional<Instant>> check(Set<MemberId> peers) {
         blocking.check();
         Map<MemberId, Instant> stalledStages = stages.check(peers);
-        Optional<Instant> stalledExecutor = onExecutor.flatMap(this::checkExecutor);
+        Optional<Instant> stalledExecutor = Optional.ofNullable(scheduler).flatMap(this::checkExecutor);
         return peer -> Optional.ofNullable(stalledStages.get(peer)).or(() -> stalledExecutor);
     }
 
-    private Optional<Instant> checkExecutor(ExecutorHandoff executor) {
-        long progress = executor.progress();
-        stalledChecks = executor.isBusy() && progress == checkedProgress ? stalledChecks + 1 : 0;
+    /** Returns whether work other than a snapshot is waiting for the executor or running on it. */
+    boolean isExecutorBusy() {
+        return scheduler != null && scheduler.isScheduled() && !isProcessingSnapshot;
+    }
+
+    private Optional<Instant> checkExecutor(CallbackScheduler executor) {
+        long progress = executor.endedTasks();
+        stalledChecks = isExecutorBusy() && progress == checkedProgress ? stalledChecks + 1 : 0;
         checkedProgress = progress;
         if (stalledChecks == 0) {
             lastProgress = Instant.now();

@@ -3,13 +3,9 @@ package dev.rafthttp.internal.node;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.concurrent.Flusher;
 import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.concurrent.Mailbox;
-import dev.rafthttp.internal.memory.MemoryBudget;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,15 +14,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class DirectDispatcher implements Dispatcher {
     private final Handler handler;
-    private final Flusher flusher;
     private final Backlog backlog;
     private volatile boolean closed;
 
-    /** @param pool drains the backlog, so that the Raft thread that completes a stage does not */
-    DirectDispatcher(MemoryBudget budget, int maxFlowMessages, LongSupplier clock, Executor pool, Handler handler) {
+    DirectDispatcher(Context context, Handler handler) {
+        // The pool drains the backlog, so that the Raft thread that completes a stage does not.
+        Mailbox drain = new Mailbox(context.pool());
         this.handler = new OnOwnThread(handler);
-        this.flusher = new Flusher(new Mailbox(pool), this::drain);
-        this.backlog = new Backlog(budget, maxFlowMessages, clock, this.handler, flusher::signalLater);
+        this.backlog = new Backlog(context, this.handler, ready -> drain.executeLater(() -> ready.deliver(() -> true)));
     }
 
     /** Clears an interrupt that Raft has left on the transport's thread. */
@@ -60,17 +55,9 @@ final class DirectDispatcher implements Dispatcher {
     private boolean enqueue(Envelope envelope) {
         boolean isQueued = backlog.offer(envelope);
         if (backlog.isReady(envelope)) {
-            flusher.signalLater();
+            backlog.schedule();
         }
         return isQueued;
-    }
-
-    private boolean drain() {
-        boolean mayHaveMore;
-        do {
-            mayHaveMore = backlog.deliverNext();
-        } while (mayHaveMore);
-        return false;
     }
 
     @Override

@@ -2,8 +2,11 @@ package dev.rafthttp.internal.node;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,6 +14,22 @@ import org.jspecify.annotations.Nullable;
  * thread at a time may dispatch the messages of one group and priority. No lock is held while the handler runs.
  */
 public interface Dispatcher {
+    /**
+     * The resources of a dispatcher, and its capacity for each priority.
+     *
+     * @param pool delivers the messages that had to wait, unless the node has an executor
+     * @param backlogMessages how many proposals, or messages of one group, may wait before further ones are dropped
+     * @param queueMessages how many other messages may wait for an executor before their source is paused
+     * @param queueBytes the same in bytes. It is lower if all queues together would exceed an eighth of the budget
+     */
+    record Context(
+            MemoryBudget budget,
+            Executor pool,
+            LongSupplier clock,
+            int backlogMessages,
+            int queueMessages,
+            long queueBytes) {}
+
     /** Receives the messages. Its methods must not throw. */
     interface Handler {
         /**

@@ -40,8 +40,8 @@ public final class LocalNode {
         }
     }
 
-    /** @param node the node that is attached at first */
-    public LocalNode(String process, RaftNode node) {
+    /** @param node the node that is attached at first, or null for none */
+    public LocalNode(String process, @Nullable RaftNode node) {
         current = new Attachment(new Incarnation(process, 0), node);
     }
 

@@ -13,32 +13,33 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The accepted messages of one peer and priority that wait for the node's executor. It never drops for lack of room,
  * but pauses the source. An incomplete stage holds up the whole queue.
  *
- * <p>A turn takes a batch, and so holds the lock only to copy references. A {@code MessageQueue} in this place was a
- * quarter slower in {@code rafthttp-bench throughput --callback-executor}.
+ * <p>A delivery takes a batch, and so holds the lock only to copy references. A {@code MessageQueue} in this place was
+ * a quarter slower in {@code rafthttp-bench throughput --callback-executor}.
  *
  * <p>Thread-safe. State is guarded by this object's monitor, which is not held while calling other code.
  */
-final class PeerQueue implements TurnScheduler.Source {
-    private final TurnScheduler turns;
-    private final boolean isBulk;
+final class PeerQueue implements CallbackScheduler.Source {
+    private final Dispatcher.Context context;
     private final MemoryBudget budget;
-    private final Handoff.Limits limits;
     private final Dispatcher.Handler handler;
+    private final Consumer<CallbackScheduler.Source> scheduler;
 
     @GuardedBy("this") private final Deque<Item> items = new ArrayDeque<>();
 
-    // These include the batch that a turn has taken.
+    // These include the batch that is being delivered.
     @GuardedBy("this") private int messages;
 
     @GuardedBy("this") private long bytes;
 
-    /** Whether this queue waits for a turn or a stage, or is being delivered. */
+    /** Whether this queue waits for the executor or a stage, or is being delivered. */
     @GuardedBy("this") private boolean isClaimed;
 
     private volatile boolean closed;
@@ -50,17 +51,12 @@ final class PeerQueue implements TurnScheduler.Source {
     private record Item(
             Envelope envelope, long bytes, @Nullable CompletableFuture<Void> backpressure) {}
 
-    PeerQueue(
-            TurnScheduler turns,
-            boolean isBulk,
-            MemoryBudget budget,
-            Handoff.Limits limits,
-            Dispatcher.Handler handler) {
-        this.turns = turns;
-        this.isBulk = isBulk;
-        this.budget = budget;
-        this.limits = limits;
+    /** @param scheduler arranges for one call of {@link #deliver} */
+    PeerQueue(Dispatcher.Context context, Dispatcher.Handler handler, Consumer<CallbackScheduler.Source> scheduler) {
+        this.context = context;
+        this.budget = context.budget();
         this.handler = handler;
+        this.scheduler = scheduler;
     }
 
     /** Adds a message, and returns a stage that completes when its source may continue. */
@@ -69,7 +65,7 @@ final class PeerQueue implements TurnScheduler.Source {
         Item item;
         boolean wasClaimed;
         synchronized (this) {
-            item = messages < limits.queueMessages() && fits(size)
+            item = messages < context.queueMessages() && fits(size)
                     ? new Item(envelope, size, null)
                     : new Item(envelope, 0, new CompletableFuture<>());
             items.add(item);
@@ -82,24 +78,24 @@ final class PeerQueue implements TurnScheduler.Source {
         if (closed) {
             close();
         } else if (!wasClaimed) {
-            turns.add(this, isBulk);
+            scheduler.accept(this);
         }
         return item.backpressure == null ? RaftCallback.ACCEPTED : item.backpressure;
     }
 
     @GuardedBy("this") private boolean fits(long size) {
-        return bytes + size <= Math.min(limits.queueBytes(), budget.maxBytes() / 16 / budget.peers());
+        return bytes + size <= Math.min(context.queueBytes(), budget.maxBytes() / 16 / budget.peers());
     }
 
     @Override
-    public void deliver(TurnScheduler.Turn turn) {
-        List<Item> batch = take(TurnScheduler.BATCH_MESSAGES);
+    public void deliver(BooleanSupplier onDelivered) {
+        List<Item> batch = take(CallbackScheduler.BATCH_MESSAGES);
         int delivered = 0;
         CompletionStage<Void> accepted = RaftCallback.ACCEPTED;
         try {
             while (delivered < batch.size() && !closed) {
                 accepted = handler.process(batch.get(delivered++).envelope());
-                if (!turn.onDelivered() || !Stages.isDone(accepted)) {
+                if (!onDelivered.getAsBoolean() || !Stages.isDone(accepted)) {
                     break;
                 }
             }
@@ -162,7 +158,7 @@ final class PeerQueue implements TurnScheduler.Source {
      */
     private synchronized @Nullable CompletableFuture<Void> admitLast() {
         Item last = items.peekLast();
-        if (last == null || last.backpressure == null || messages > limits.queueMessages()) {
+        if (last == null || last.backpressure == null || messages > context.queueMessages()) {
             return null;
         }
         long size = MessageSize.heapBytes(last.envelope.message());
@@ -176,7 +172,7 @@ final class PeerQueue implements TurnScheduler.Source {
         return last.backpressure;
     }
 
-    /** Asks for another turn if there are messages. Otherwise the next message does. */
+    /** Schedules another delivery if there are messages. Otherwise the next message does. */
     private void release() {
         synchronized (this) {
             isClaimed = !items.isEmpty();
@@ -184,7 +180,7 @@ final class PeerQueue implements TurnScheduler.Source {
                 return;
             }
         }
-        turns.add(this, isBulk);
+        scheduler.accept(this);
     }
 
     /** Drops all queued and later messages. Idempotent. */

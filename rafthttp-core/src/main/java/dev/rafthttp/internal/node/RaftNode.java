@@ -1,52 +1,37 @@
 package dev.rafthttp.internal.node;
 
-import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.protocol.Rejection;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
-import java.util.function.Function;
 
 /**
- * What a transport delivers to: an application's callback ({@link CallbackNode}), a sidecar's session, or the relay's
- * route to a member. Each method has the contract of its namesake in {@link RaftCallback}.
- *
- * <p>Messages and snapshots go to the node that is {@linkplain LocalNode attached}. All other calls go to the node that
- * the transport was built with, even while none is attached.
+ * What a transport delivers messages and snapshots to: an application's callback ({@link CallbackNode}), a sidecar's
+ * session, or the relay's route to a member. A transport has at most one {@linkplain LocalNode attached} node. Methods
+ * have the contract of their namesakes in {@link RaftCallback}.
  *
  * <p>Thread-safe. Only {@link #processSnapshot} may block.
  */
 public interface RaftNode {
-    // Messages.
+    /**
+     * Opens the queues for the messages of one peer's streams, which decide on which thread {@link #process} is called.
+     * By default, that is the thread that has read the message. The caller must close the result.
+     */
+    default Dispatcher openDispatcher(Dispatcher.Context context, Dispatcher.Handler handler) {
+        return new DirectDispatcher(context, handler);
+    }
 
-    /** Processes a message from a stream. */
+    /** Processes a message from a stream. Called by the handler of a {@link Dispatcher}. */
     CompletionStage<Void> process(Envelope envelope) throws Exception;
 
     /** Processes the message of a {@code POST /raft} request. The stage may fail with a {@linkplain Rejection#relayed relayed} response. */
     default CompletionStage<Void> processPost(Envelope envelope) throws Exception {
         return process(envelope);
     }
-
-    /**
-     * Returns whether {@link #process} charges a message to the memory budget while its stage is incomplete. By
-     * default, the message remains charged to its stream.
-     */
-    default boolean chargesPendingMessages() {
-        return false;
-    }
-
-    boolean isIdRemoved(MemberId id);
-
-    // Snapshots.
 
     /**
      * Processes a MsgSnap and its data.
@@ -71,45 +56,4 @@ public interface RaftNode {
 
     /** Called with the message of a single request that was aborted because of a {@link #snapshotRejection}. */
     default void snapshotAborted(Envelope snapshot, PeerException error) {}
-
-    // Reports.
-
-    /**
-     * Reports that messages to a peer may have been lost.
-     *
-     * @param cause why the last ungrouped message was dropped since the previous report, or {@link
-     *     DropReason#UNREACHABLE} if none was
-     */
-    default void reportUnreachable(MemberId peer, DropReason cause) {}
-
-    default void reportDropped(MemberId peer, long group, DropReason cause) {}
-
-    default void reportSnapshot(Envelope snapshot, SnapshotStatus status) {}
-
-    default void reportRemoved(RemovedMemberException cause) {}
-
-    // Threads.
-
-    /** Returns the handoff to the node's own executor, or empty if the transport's threads deliver the messages. */
-    default Optional<ExecutorHandoff> onExecutor() {
-        return Optional.empty();
-    }
-
-    /**
-     * Returns the executor that runs the reports in order, or empty to run them on the transport's pool. By default
-     * they run on the thread of the event, so that they never accumulate. They must not call the transport then.
-     */
-    default Optional<Executor> reportExecutor() {
-        return Optional.of(Runnable::run);
-    }
-
-    /**
-     * Warns if the node has begun to block or stall. Call from one timer, while the transport is running.
-     *
-     * @param peers the current peers and remotes
-     * @return since when a peer's messages have been waiting for the node, if that counts as a mistake
-     */
-    default Function<MemberId, Optional<Instant>> check(Set<MemberId> peers) {
-        return peer -> Optional.empty();
-    }
 }

@@ -41,6 +41,14 @@ public interface RelayHooks {
         return true;
     }
 
+    /**
+     * Returns whether the node charges a message to the memory budget while its stage is incomplete. By default, the
+     * message remains charged to its stream.
+     */
+    default boolean chargesPendingMessages() {
+        return false;
+    }
+
     /** Returns the log level for lost streams, failed dials and the resulting drops. */
     default Level outageLevel() {
         return Level.WARN;

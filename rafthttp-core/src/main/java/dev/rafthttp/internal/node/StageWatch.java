@@ -41,9 +41,9 @@ final class StageWatch {
         log = new RateLimitedLogger(StageWatch.class, clock);
     }
 
-    /** Watches the stage that the callback has returned for a message, if any, and returns it. */
+    /** Watches the stage that the callback has returned for a message, and returns it. */
     CompletionStage<Void> watch(Envelope envelope, CompletionStage<Void> accepted) {
-        if (accepted != null && !Stages.isDone(accepted) && Dispatcher.pausesStream(envelope)) {
+        if (!Stages.isDone(accepted) && Dispatcher.pausesStream(envelope)) {
             Pause pause = new Pause(envelope);
             pauses.add(pause);
             accepted.whenComplete((done, failure) -> pauses.remove(pause));

@@ -16,6 +16,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.concurrent.IoThread;
@@ -102,7 +103,7 @@ class CallbackNodeTest {
                 UnaryOperator.identity(),
                 config.memory().ledger(),
                 () -> nanos);
-        environment = new PeerEnvironment(
+        environment = PeerFixture.environment(
                 config, node, new VirtualScheduler(), Runnable::run, new Random(1), List.of(), RelayHooks.NONE);
         peer = new Peer(
                 environment, PEER, List.of(URI.create("http://peer:1")), Dialect.PUSH, false, (url, m, outcome) -> {});
@@ -121,7 +122,7 @@ class CallbackNodeTest {
         }
 
         assertThat(calls).isEmpty();
-        runOneTurn();
+        runOneTask();
 
         assertThat(calls).containsExactly(type + " 1", type + " 2", type + " 3");
         assertThat(raftThread.pending() + pool.pending()).isZero();
@@ -140,7 +141,7 @@ class CallbackNodeTest {
             receive(group, type, i, 1);
         }
 
-        runOneTurn();
+        runOneTask();
         assertThat(raftThread.pending()).isZero();
         runAll();
         stored.complete(null);
@@ -182,8 +183,8 @@ class CallbackNodeTest {
 
         runAll();
 
-        assertThat(calls.indexOf("MsgApp 1")).isEqualTo(TurnScheduler.MAX_OVERTAKES);
-        assertThat(calls.indexOf("MsgApp 2")).isEqualTo(2 * TurnScheduler.MAX_OVERTAKES + 1);
+        assertThat(calls.indexOf("MsgApp 1")).isEqualTo(CallbackScheduler.MAX_OVERTAKES);
+        assertThat(calls.indexOf("MsgApp 2")).isEqualTo(2 * CallbackScheduler.MAX_OVERTAKES + 1);
     }
 
     @Test
@@ -219,8 +220,8 @@ class CallbackNodeTest {
             nanos += TimeUnit.MILLISECONDS.toNanos(5);
             return RaftCallback.ACCEPTED;
         };
-        runOneTurn();
-        runOneTurn();
+        runOneTask();
+        runOneTask();
         assertThat(room).as("room for one more message").isCompleted();
         runAll();
         assertThat(calls).hasSize(received + 1);
@@ -336,7 +337,7 @@ class CallbackNodeTest {
         receive(MsgApp, 1);
         CompletableFuture<Void> proposal = post(MsgProp, 2);
 
-        node.onExecutor().orElseThrow().close();
+        node.close();
         environment.reports().unreachable(PEER);
         runAll();
         peer.close();
@@ -350,10 +351,9 @@ class CallbackNodeTest {
 
     @Test
     void shouldWaitForSubmissionOfLastReportsButNotForTheirDelivery() {
-        ExecutorHandoff callback = node.onExecutor().orElseThrow();
-        callback.close();
+        node.close();
         environment.reports().unreachable(PEER);
-        Thread closer = new Thread(() -> callback.flush(Timeouts.LONG.toMillis()));
+        Thread closer = new Thread(() -> node.flush(Timeouts.LONG.toMillis()));
 
         closer.start();
         await().until(() -> closer.getState() == Thread.State.TIMED_WAITING);
@@ -369,7 +369,7 @@ class CallbackNodeTest {
     @Test
     void shouldDeliverLastReportsWhenExecutorIsShutDownDuringSlowCall() throws Exception {
         raft = envelope -> {
-            node.onExecutor().orElseThrow().close();
+            node.close();
             environment.reports().unreachable(PEER);
             executor = FULL;
             nanos += TimeUnit.SECONDS.toNanos(1);
@@ -407,7 +407,7 @@ class CallbackNodeTest {
     @Test
     void shouldDeliverLastReportWhenExecutorIsBrieflyFullAfterClose() {
         executor = FULL;
-        node.onExecutor().orElseThrow().close();
+        node.close();
         environment.reports().unreachable(PEER);
         pool.runNext();
 
@@ -423,14 +423,13 @@ class CallbackNodeTest {
         ExecutorService stopped = Executors.newSingleThreadExecutor();
         stopped.shutdown();
         start(Optional.of(stopped));
-        ExecutorHandoff handoff = node.onExecutor().orElseThrow();
-        handoff.close();
+        node.close();
 
         environment.reports().unreachable(PEER);
         pool.runNext();
-        handoff.flush(Timeouts.LONG.toMillis());
+        node.flush(Timeouts.LONG.toMillis());
 
-        assertThat(handoff.isBusy()).isFalse();
+        assertThat(node.isExecutorBusy()).isFalse();
         assertThat(log.warnings()).singleElement().asString().contains("close the transport before");
     }
 
@@ -462,14 +461,14 @@ class CallbackNodeTest {
         };
         receive(MsgApp, 1);
 
-        runOneTurn();
+        runOneTask();
 
         assertThat(calls).containsExactly("MsgApp 1", "MsgHeartbeat 1", "MsgHeartbeat 2");
     }
 
     @ParameterizedTest
     @CsvSource({"1, 2", "2000, 2100"})
-    void shouldEndTurnWhileUrgentMessagesKeepArriving(long firstCallMillis, long turnMillis) {
+    void shouldEndTaskWhileUrgentMessagesKeepArriving(long firstCallMillis, long taskMillis) {
         raft = envelope -> {
             nanos += TimeUnit.MILLISECONDS.toNanos(calls.size() == 1 ? firstCallMillis : 1);
             receive(MsgHeartbeat, 0);
@@ -477,9 +476,9 @@ class CallbackNodeTest {
         };
         receive(MsgApp, 1);
 
-        runOneTurn();
+        runOneTask();
 
-        assertThat(TimeUnit.NANOSECONDS.toMillis(nanos)).isEqualTo(turnMillis);
+        assertThat(TimeUnit.NANOSECONDS.toMillis(nanos)).isEqualTo(taskMillis);
     }
 
     @Test
@@ -524,7 +523,7 @@ class CallbackNodeTest {
             receive(MsgApp, i);
         }
         for (int i = 0; i < QUEUE_MESSAGES / 2; i++) {
-            runOneTurn();
+            runOneTask();
             check(2);
         }
         assertThat(log.warnings()).isEmpty();
@@ -534,7 +533,7 @@ class CallbackNodeTest {
         assertThat(log.warnings()).singleElement().asString().contains("executor has not completed a call");
         assertThat(stalledSince).isPresent();
 
-        runOneTurn();
+        runOneTask();
         check(1);
         assertThat(stalledSince).isEmpty();
     }
@@ -585,10 +584,10 @@ class CallbackNodeTest {
     }
 
     private CompletionStage<Void> processSnapshot(Envelope snapshot) throws Exception {
-        return node.handoff().call(snapshot, () -> node.processStored(snapshot));
+        return node.call(snapshot, () -> node.processStored(snapshot));
     }
 
-    private void runOneTurn() {
+    private void runOneTask() {
         pool.runAll();
         raftThread.runNext();
     }

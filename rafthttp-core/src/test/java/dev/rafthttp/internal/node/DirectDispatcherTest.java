@@ -27,7 +27,11 @@ class DirectDispatcherTest implements Dispatcher.Handler {
     private final List<Long> processed = new ArrayList<>();
     private final List<String> dropped = new ArrayList<>();
     private final Queue<Runnable> tasks = new ArrayDeque<>();
-    private DirectDispatcher dispatcher = new DirectDispatcher(MemoryBudget.unlimited(), 2, () -> 0, tasks::add, this);
+    private DirectDispatcher dispatcher = open(MemoryBudget.unlimited());
+
+    private DirectDispatcher open(MemoryBudget budget) {
+        return new DirectDispatcher(new Dispatcher.Context(budget, tasks::add, () -> 0, 2, 0, 0), this);
+    }
 
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
@@ -72,7 +76,7 @@ class DirectDispatcherTest implements Dispatcher.Handler {
     @Test
     void shouldDropMessagesForOtherGroupsWhileTooManyGroupsAreStalled() {
         MemoryBudget budget = new MemoryBudget(1 << 20);
-        dispatcher = new DirectDispatcher(budget, 2, () -> 0, tasks::add, this);
+        dispatcher = open(budget);
         long limit = budget.maxTrackedGroups();
         for (long group = 1; group <= limit; group++) {
             assertThat(dispatch(group, MessageType.MsgHeartbeat, 1)).isTrue();

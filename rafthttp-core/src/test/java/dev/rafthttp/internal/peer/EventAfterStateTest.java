@@ -36,7 +36,7 @@ class EventAfterStateTest {
     private final ScriptedPoster poster = new ScriptedPoster();
     private final List<LaneStatus> seen = new ArrayList<>();
     private PeerListener listener = PeerListener.NONE;
-    private final PeerEnvironment environment = new PeerEnvironment(
+    private final PeerEnvironment environment = PeerFixture.environment(
             fixture.environment().config(),
             PeerFixture.node(fixture.raft),
             fixture.scheduler,

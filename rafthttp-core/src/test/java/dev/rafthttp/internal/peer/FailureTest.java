@@ -91,7 +91,7 @@ class FailureTest {
 
     private Peer peer(PeerListener metrics, RelayHooks hooks, Executor executor) {
         PeerEnvironment defaults = fixture.environment();
-        PeerEnvironment environment = new PeerEnvironment(
+        PeerEnvironment environment = PeerFixture.environment(
                 defaults.config(),
                 PeerFixture.node(fixture.raft),
                 fixture.scheduler,
@@ -379,7 +379,7 @@ class FailureTest {
                     calls.add(method.getName());
                     throw failure;
                 }));
-        PeerEnvironment environment = new PeerEnvironment(
+        PeerEnvironment environment = PeerFixture.environment(
                 defaults.config(),
                 PeerFixture.node(raft),
                 fixture.scheduler,

@@ -52,7 +52,7 @@ class StreamEventsTest {
                 return readable;
             }
         };
-        PeerEnvironment environment = new PeerEnvironment(
+        PeerEnvironment environment = PeerFixture.environment(
                 defaults.config(),
                 PeerFixture.node(fixture.raft),
                 fixture.scheduler,

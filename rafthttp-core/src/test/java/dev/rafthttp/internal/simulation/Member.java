@@ -11,9 +11,8 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.events.Listeners;
 import dev.rafthttp.internal.health.RaftReports;
 import dev.rafthttp.internal.memory.MemoryBudget;
-import dev.rafthttp.internal.node.Handoff;
+import dev.rafthttp.internal.node.CallbackNode;
 import dev.rafthttp.internal.node.LocalNode;
-import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.node.RelayHooks;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerParts;
@@ -83,7 +82,7 @@ final class Member implements RaftCallback {
     private final Snapshots snapshots;
     private @Nullable Disk disk;
     private final Checker checker;
-    private final RaftNode raft = PeerFixture.node(this);
+    private final CallbackNode raft = PeerFixture.node(this);
     private final RaftReports reports;
     private final WriteScheduler writes;
     private final Map<MemberId, Link> links = new TreeMap<>();
@@ -127,9 +126,8 @@ final class Member implements RaftCallback {
     PeerEnvironment environment(TransportListener listener) {
         return new PeerEnvironment(
                 config,
-                raft,
                 node,
-                new Handoff.Direct(host, host::nanoTime),
+                raft::isIdRemoved,
                 reports,
                 host,
                 host,

@@ -50,7 +50,7 @@ final class Senders {
 
     Senders(PeerEnvironment environment, PeerRegistry registry, CertificateGuard certificates) {
         this.config = environment.config();
-        this.removed = new RemovalCheck(environment.raft()::isIdRemoved);
+        this.removed = new RemovalCheck(environment.isRemoved());
         this.registry = registry;
         this.certificates = certificates;
     }

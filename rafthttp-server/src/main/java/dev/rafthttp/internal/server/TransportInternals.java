@@ -8,8 +8,8 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.http.MemberAddresses;
 import dev.rafthttp.internal.jetty.TransportRuntime;
-import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.node.RelayHooks;
+import dev.rafthttp.internal.node.ReportHandler;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import java.util.Map;
 import java.util.Set;
@@ -49,14 +49,15 @@ public interface TransportInternals extends RaftTransport {
         long memoryLimit();
 
         /**
-         * Creates a {@code JettyRaftTransport} that delivers to a node instead of a callback.
+         * Creates a {@code JettyRaftTransport} without a callback. It rejects its peers until {@link
+         * PeerManager#replaceNode} attaches a node.
          *
          * @param snapshots stores inbound snapshots, and is shared with the application
          * @param hooks replace default behaviors of the transport
          * @param connections Jetty's HTTP connections, or an implementation that has stricter limits
          */
         RaftTransport buildFor(
-                RaftNode node, StagingDirectory snapshots, RelayHooks hooks, HttpConnections connections);
+                ReportHandler reports, StagingDirectory snapshots, RelayHooks hooks, HttpConnections connections);
     }
 
     /** See {@code JettyRaftTransport.status}. */

@@ -220,7 +220,7 @@ public class PostFuzzTest {
     }
 
     private static PeerEnvironment environment() {
-        return new PeerEnvironment(
+        return PeerFixture.environment(
                 TestConfig.of(MEMBER, ClusterId.parse("cdf818194e3a8c32"))
                         .maxMessageBytes(LIMIT)
                         .build(),

@@ -253,6 +253,12 @@ final class Couplings {
             return certificate -> Optional.empty();
         }
 
+        /** A pending message is in the next hop's queue, and must not hold memory that other streams wait for. */
+        @Override
+        public boolean chargesPendingMessages() {
+            return true;
+        }
+
         @Override
         public boolean isAutoDial() {
             return false;

@@ -48,6 +48,7 @@ public final class MemberProxy implements Couplings.Proxy, AutoCloseable {
     private final Topology topology;
     private final PeerPaths paths;
     private final Couplings couplings;
+    private final MessageForwarder messages;
     private final JettyRaftTransport transport;
     private final TransportInternals internals;
     private final Frontend frontend;
@@ -88,6 +89,7 @@ public final class MemberProxy implements Couplings.Proxy, AutoCloseable {
         this.member = member;
         this.topology = topology;
         this.couplings = couplings;
+        this.messages = messages;
         this.paths = topology.isLocal(member.id()) ? topology.paths().withUploads() : topology.paths();
         JettyRaftTransport.Builder builder = builder(member, topology, grace, settings)
                 .executor(threads.pool())
@@ -99,6 +101,7 @@ public final class MemberProxy implements Couplings.Proxy, AutoCloseable {
         this.transport = (JettyRaftTransport)
                 TransportInternals.Builder.of(builder).buildFor(messages, snapshots, hooks, HttpConnections.DEFAULT);
         this.internals = TransportInternals.of(transport);
+        internals.peers().replaceNode(messages);
 
         this.guard = new MemberGuard(member.id(), topology, paths);
         this.forwarder = new Forwarder(
@@ -271,7 +274,7 @@ public final class MemberProxy implements Couplings.Proxy, AutoCloseable {
 
     @Override
     public void startIncarnation() {
-        manager().replaceNode(internals.runtime().environment().raft());
+        manager().replaceNode(messages);
     }
 
     /** Returns the threads that forward this proxy's traffic, by name. */

@@ -19,6 +19,7 @@ import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.node.RaftNode;
+import dev.rafthttp.internal.node.ReportHandler;
 import dev.rafthttp.internal.node.SnapshotFile;
 import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.Rejection;
@@ -49,7 +50,7 @@ import org.slf4j.event.Level;
  * <p>The inbound transport validates each message, and the outbound transport re-encodes it with new headers, so the
  * member receives exactly what was validated. Thread-safe.
  */
-final class MessageForwarder implements RaftNode {
+final class MessageForwarder implements RaftNode, ReportHandler {
     private static final String MALFORMED = "a field has the wrong wire type";
 
     private final MemberId proxied;
@@ -179,12 +180,6 @@ final class MessageForwarder implements RaftNode {
         } else {
             counts.dropped(type, DropReason.UNREACHABLE.label());
         }
-    }
-
-    /** A pending message is in the next hop's queue, and must not hold memory that other streams wait for. */
-    @Override
-    public boolean chargesPendingMessages() {
-        return true;
     }
 
     @Override

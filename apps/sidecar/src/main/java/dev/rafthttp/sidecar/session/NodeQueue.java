@@ -35,7 +35,7 @@ final class NodeQueue {
     private final Consumer<Envelope> onOverflow;
     private final MessageQueue messages;
 
-    /** The counters that all sessions share; see {@link Attachment.Status}. */
+    /** The counters that all sessions share; see {@link Sessions.Status}. */
     record Counters(LongAdder taken, LongAdder inDoubt, LongAdder discarded) {
         Counters() {
             this(new LongAdder(), new LongAdder(), new LongAdder());

@@ -52,7 +52,7 @@ final class Session implements NodeConnection.Exchange {
     private final long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
 
     private final NodeConnection connection;
-    private final Attachment attachment;
+    private final Sessions sessions;
     private final Outgoing outgoing;
     private final Peers peers;
     private final NodeQueue nodeQueue;
@@ -77,7 +77,7 @@ final class Session implements NodeConnection.Exchange {
 
     Session(
             NodeConnection connection,
-            Attachment attachment,
+            Sessions sessions,
             Outgoing outgoing,
             boolean merges,
             Peers peers,
@@ -86,7 +86,7 @@ final class Session implements NodeConnection.Exchange {
             Executor executor,
             LongSupplier clock) {
         this.connection = connection;
-        this.attachment = attachment;
+        this.sessions = sessions;
         this.outgoing = outgoing;
         Consumer<RoutedMessage> send = message -> outgoing.send(message, unflushed);
         this.merger = merges ? outgoing.newMerger(send) : null;
@@ -143,7 +143,7 @@ final class Session implements NodeConnection.Exchange {
 
     @Override
     public void onEnd(String reason) {
-        attachment.detach(this, reason);
+        sessions.detach(this, reason);
     }
 
     /** Discards everything that waits for the node. */
@@ -172,7 +172,7 @@ final class Session implements NodeConnection.Exchange {
     public void onFrame(FromNode frame) throws ProtocolException {
         switch (frame.getFrameCase()) {
             case MESSAGE -> outgoing.validate(frame.getMessage(), validMessages);
-            case MEMBERSHIP -> attachment.apply(this, frame.getMembership());
+            case MEMBERSHIP -> sessions.apply(this, frame.getMembership());
             case PING, FRAME_NOT_SET -> {}
             default -> throw NodeConnection.unexpected(frame, "message, membership or ping");
         }

@@ -35,7 +35,7 @@ public final class SessionApi extends Handler.Abstract {
     private final RateLimitedLogger log = new RateLimitedLogger(SessionApi.class);
     private final MemberId member;
     private final ClusterId cluster;
-    private final Attachment attachment;
+    private final Sessions sessions;
     private final OutgoingSnapshots snapshots;
     private final int maxMessageBytes;
     private final SessionThreads threads;
@@ -47,13 +47,13 @@ public final class SessionApi extends Handler.Abstract {
     public SessionApi(
             MemberId member,
             ClusterId cluster,
-            Attachment attachment,
+            Sessions sessions,
             OutgoingSnapshots snapshots,
             int maxMessageBytes,
             SessionThreads threads) {
         this.member = member;
         this.cluster = cluster;
-        this.attachment = attachment;
+        this.sessions = sessions;
         this.snapshots = snapshots;
         this.maxMessageBytes = maxMessageBytes;
         this.threads = threads;
@@ -154,7 +154,7 @@ public final class SessionApi extends Handler.Abstract {
 
         private void hello(Hello hello) {
             if (hello.getMember() == member.value() && hello.getCluster() == cluster.value()) {
-                attachment.attach(connection, hello);
+                sessions.attach(connection, hello);
                 return;
             }
             String error = "the node is member " + Long.toHexString(hello.getMember()) + " of cluster "
@@ -165,7 +165,7 @@ public final class SessionApi extends Handler.Abstract {
         }
 
         private Optional<Session> join(long id) {
-            Session session = attachment.session();
+            Session session = sessions.session();
             if (session == null || session.id() != id) {
                 connection.goodbye(
                         Goodbye.Reason.REASON_UNSPECIFIED,

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.peer.context;
 
+import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.concurrent.WriteScheduler;
@@ -7,23 +8,24 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.events.Listeners;
 import dev.rafthttp.internal.health.RaftReports;
 import dev.rafthttp.internal.memory.MemoryBudget;
-import dev.rafthttp.internal.node.Handoff;
 import dev.rafthttp.internal.node.LocalNode;
 import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.node.RelayHooks;
+import dev.rafthttp.internal.node.ReportHandler;
 import dev.rafthttp.spi.TransportListener;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The dependencies shared by all peers of a transport.
  *
- * @param raft the node that the transport was built with. Messages are delivered through {@code node} instead
  * @param node tracks the attached Raft node
- * @param handoff moves received messages to the thread on which the node expects them
- * @param reports delivers all other events to the Raft node
+ * @param isRemoved asks the application whether a member has been removed
+ * @param reports calls the application's {@link ReportHandler}
  * @param executor runs reports, backlogged proposals and the write scheduler. It must start a task even while others
  *     block, and must never reject one
  * @param writeScheduler runs the mailbox turns that are not run by the posting thread
@@ -31,9 +33,8 @@ import java.util.random.RandomGenerator;
  */
 public record PeerEnvironment(
         TransportConfig config,
-        RaftNode raft,
         LocalNode node,
-        Handoff handoff,
+        Predicate<MemberId> isRemoved,
         RaftReports reports,
         Scheduler scheduler,
         Executor executor,
@@ -42,10 +43,15 @@ public record PeerEnvironment(
         Listeners listeners,
         RelayHooks hooks) {
 
-    /** Creates the environment of a new transport. */
+    /**
+     * Creates the environment of a new transport.
+     *
+     * @param node the node that is attached at first, or null for none
+     */
     public PeerEnvironment(
             TransportConfig config,
-            RaftNode raft,
+            @Nullable RaftNode node,
+            ReportHandler handler,
             Scheduler scheduler,
             Executor executor,
             RandomGenerator random,
@@ -53,12 +59,11 @@ public record PeerEnvironment(
             RelayHooks hooks) {
         this(
                 config,
-                raft,
-                new LocalNode(UUID.randomUUID().toString(), raft),
-                Handoff.of(raft.onExecutor(), executor, scheduler::nanoTime),
-                raft.reportExecutor()
-                        .map(serial -> RaftReports.on(serial, raft, scheduler))
-                        .orElseGet(() -> new RaftReports(raft, executor, scheduler)),
+                new LocalNode(UUID.randomUUID().toString(), node),
+                handler::isIdRemoved,
+                handler.reportExecutor()
+                        .map(serial -> RaftReports.on(serial, handler, scheduler))
+                        .orElseGet(() -> new RaftReports(handler, executor, scheduler)),
                 scheduler,
                 executor,
                 WriteScheduler.ofProcessors(executor, scheduler),

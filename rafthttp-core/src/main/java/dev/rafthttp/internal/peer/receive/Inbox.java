@@ -11,7 +11,6 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.health.RestartDetector;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.node.Dispatcher;
-import dev.rafthttp.internal.node.Handoff;
 import dev.rafthttp.internal.node.LocalNode.Attachment;
 import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.peer.context.PeerEnvironment;
@@ -20,7 +19,6 @@ import dev.rafthttp.internal.protocol.MessageRules;
 import dev.rafthttp.internal.protocol.RemovalCheck;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -37,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * propc}. Raft does not accept proposals while there is no leader, so waiting proposals must not block the votes that
  * would elect one.
  *
- * <p>If the node has an executor, every message waits for it in one of the queues of this peer's {@link Dispatcher}.
+ * <p>The node opens a {@link Dispatcher} for this peer, which holds the messages that must wait.
  */
 public final class Inbox {
     private static final long EXECUTOR_QUEUE_BYTES = 4 << 20;
@@ -66,7 +64,7 @@ public final class Inbox {
         this.events = events;
         this.restarts = restarts;
         this.rules = new MessageRules(
-                config.memberId(), new RemovalCheck(environment.raft()::isIdRemoved), config.unknownTypes());
+                config.memberId(), new RemovalCheck(environment.isRemoved()), config.unknownTypes());
         this.backlogFull = backlogFull;
     }
 
@@ -85,14 +83,15 @@ public final class Inbox {
             return null;
         }
         restarts.nodeActive();
-        if (nodeOf(attachment, lane, envelope) == null) {
+        RaftNode node = nodeOf(attachment, lane, envelope);
+        if (node == null) {
             return null;
         }
         environment.listeners().observeReceived(envelope);
         events.arrived(envelope);
         NodeQueues current = queues;
         if (current == null || !current.attachment.equals(attachment)) {
-            current = openQueues(attachment);
+            current = openQueues(attachment, node);
         }
         CompletionStage<Void> accepted = current.dispatcher.dispatch(envelope);
         // Always treat a group's message as accepted. The backlog counts its own drops, which can occur long after the
@@ -101,8 +100,8 @@ public final class Inbox {
     }
 
     /** Returns the attachment's queues, which are closed if the node has detached or the peer is closed. */
-    private NodeQueues openQueues(Attachment attachment) {
-        NodeQueues opened = new NodeQueues(attachment);
+    private NodeQueues openQueues(Attachment attachment, RaftNode node) {
+        NodeQueues opened = new NodeQueues(attachment, node);
         NodeQueues stale = opened;
         synchronized (this) {
             NodeQueues current = queues;
@@ -146,24 +145,22 @@ public final class Inbox {
                 : check(Lane.PIPELINE, envelope);
     }
 
-    static CompletionStage<Void> requireStage(CompletionStage<Void> result) {
-        return Objects.requireNonNull(result, "RaftCallback.process returned null");
-    }
-
     /** The messages that wait for one node. */
     private final class NodeQueues implements Dispatcher.Handler {
         private final Attachment attachment;
         private final Dispatcher dispatcher;
 
-        NodeQueues(Attachment attachment) {
+        NodeQueues(Attachment attachment, RaftNode node) {
             int maxMessages = environment.config().capacities().queueMessages();
+            Dispatcher.Context context = new Dispatcher.Context(
+                    environment.memory(),
+                    environment.executor(),
+                    environment.scheduler()::nanoTime,
+                    maxMessages,
+                    maxMessages,
+                    EXECUTOR_QUEUE_BYTES);
             this.attachment = attachment;
-            this.dispatcher = environment
-                    .handoff()
-                    .newDispatcher(
-                            environment.memory(),
-                            new Handoff.Limits(maxMessages, maxMessages, EXECUTOR_QUEUE_BYTES),
-                            this);
+            this.dispatcher = node.openDispatcher(context, this);
         }
 
         @Override
@@ -176,7 +173,7 @@ public final class Inbox {
             }
             CompletionStage<Void> accepted;
             try {
-                accepted = requireStage(node.process(envelope));
+                accepted = node.process(envelope);
             } catch (Throwable e) {
                 return failed(lane, type, e);
             }

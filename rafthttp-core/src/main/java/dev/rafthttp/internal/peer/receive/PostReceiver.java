@@ -99,7 +99,7 @@ public final class PostReceiver {
         // Keep no reference to the message, which the node may free before its stage completes.
         MessageType type = m.getType();
         try {
-            CompletionStage<Void> accepted = Inbox.requireStage(node.processPost(envelope));
+            CompletionStage<Void> accepted = node.processPost(envelope);
             environment.memory().ledger().awaits(accepted);
             return Stages.isDone(accepted)
                     ? RaftCallback.ACCEPTED

@@ -156,7 +156,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         this.clock = environment.scheduler();
         this.timeoutNanos = timeoutNanos;
         this.memory = environment.memory().reserveForStream(lane.type(), stream::resume);
-        this.retainsMessages = !environment.raft().chargesPendingMessages();
+        this.retainsMessages = !environment.hooks().chargesPendingMessages();
         this.received = new MessageCounter(lane.type().lane(), events::received);
         this.lastInputNanos = clock.nanoTime();
         this.inputMark = new Mark(0, lastInputNanos);

@@ -31,14 +31,14 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe. Attaching and detaching hold this object's lock; delivery does not.
  */
-public final class Attachment {
-    private static final Logger LOG = LoggerFactory.getLogger(Attachment.class);
+public final class Sessions {
+    private static final Logger LOG = LoggerFactory.getLogger(Sessions.class);
 
     private final MemberId member;
     private final TransportInternals transport;
     private final Peers peers;
     private final Outgoing outgoing;
-    private final SessionNode node;
+    private final Incoming incoming;
     private final SessionThreads threads;
     private final LongSupplier clock;
     private final SessionListener listener;
@@ -62,13 +62,13 @@ public final class Attachment {
      */
     public record Status(int waiting, int backpressured, long taken, long inDoubt, long discarded) {}
 
-    /** Creates an instance without a session, and makes the transport reject its peers. */
-    public Attachment(
+    /** Creates an instance without a session. */
+    public Sessions(
             MemberId member,
             TransportInternals transport,
             Peers peers,
             Outgoing outgoing,
-            SessionNode node,
+            Incoming incoming,
             SessionThreads threads,
             LongSupplier clock,
             Instruments instruments) {
@@ -76,12 +76,11 @@ public final class Attachment {
         this.transport = transport;
         this.peers = peers;
         this.outgoing = outgoing;
-        this.node = node;
+        this.incoming = incoming;
         this.threads = threads;
         this.clock = clock;
         listener = instruments.extension().sessions();
         raft = instruments.raft();
-        transport.peers().replaceNode(null);
         raft.setNodeAttached(member, false);
     }
 
@@ -119,7 +118,7 @@ public final class Attachment {
         }
         raft.setNodeAttached(member, true);
         current = session;
-        SessionNode attached = node.of(session);
+        SessionNode attached = new SessionNode(session, incoming);
         transport.peers().replaceNode(attached);
         listener.started(member, envelope -> {
             if (session.equals(session())) {

@@ -18,16 +18,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Moves work from the transport's threads to the node's executor, like grpc-java's {@code SerializingExecutor}. One
- * task at a time runs there, called a <em>turn</em>, and delivers what has accumulated: first reports, then urgent
- * messages, then those with entries. The messages stay in their {@link Source} until then. See docs/adr/0022.
+ * task at a time runs there, and delivers what has accumulated: first reports, then urgent messages, then those with
+ * entries. The messages stay in their {@link Source} until then. See docs/adr/0022.
  *
- * <p>The node's own thread never submits a turn, because it would deadlock if its queue is full, and a {@code
- * ForkJoinPool} would run that turn before the node's other tasks. An I/O thread submits it after its reads, and
- * any other thread asks the pool to.
+ * <p>The node's own thread never submits a task, because it would deadlock if its queue is full, and a {@code
+ * ForkJoinPool} would run it before the node's own tasks. An I/O thread submits it after its reads, and any other
+ * thread asks the pool to.
  *
- * <p>Thread-safe. The monitor is held only to begin and end a turn, and never while calling other code.
+ * <p>Thread-safe. The monitor is held only to begin and end a task, and never while calling other code.
  */
-final class TurnScheduler {
+final class CallbackScheduler {
     /**
      * After this many urgent messages have overtaken waiting entries, one message with entries is delivered. Otherwise
      * a peer or group that sends urgent messages faster than the node handles them would starve all others' entries.
@@ -37,16 +37,16 @@ final class TurnScheduler {
     /** The most messages that one source delivers while others of its priority wait. */
     static final int BATCH_MESSAGES = 256;
 
-    /** How long one turn keeps delivering. The node's own tasks on the executor, such as its timers, wait that long. */
-    private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    /** How long one task keeps delivering. The node's own tasks on the executor, such as its timers, wait that long. */
+    private static final long TASK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    /** The limit of a turn's {@linkplain Turn#deliverAll overtime}, which is one tick of a typical node. */
+    /** The limit of a task's {@linkplain Task#deliverAll overtime}, which is one tick of a typical node. */
     private static final long MAX_OVERTIME_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** The delay after a rejection doubles from 1 ms up to this value, which is far below a heartbeat interval. */
     private static final int MAX_RETRY_MILLIS = 16;
 
-    /** After the close, a turn that has been rejected for this long is abandoned. */
+    /** After the close, a task that has been rejected for this long is abandoned. */
     private static final int ABANDON_MILLIS = CallbackNode.STALL_SECONDS * 1000;
 
     private final Executor executor;
@@ -59,34 +59,38 @@ final class TurnScheduler {
     private final Queue<Source> urgent = new ConcurrentLinkedQueue<>();
     private final Queue<Source> bulk = new ConcurrentLinkedQueue<>();
 
-    /** Whether a turn is being submitted, is waiting or is running. Written with the monitor held. */
+    /** Whether a task is being submitted, is waiting or is running. Written with the monitor held. */
     private volatile boolean isScheduled;
 
-    /** The number of turns that are being submitted. A turn can end before its {@code execute} has returned. */
+    /** The number of tasks that are being submitted. A task can end before its {@code execute} has returned. */
     @GuardedBy("this") private int submissions;
 
-    private final AtomicLong endedTurns = new AtomicLong();
+    private final AtomicLong endedTasks = new AtomicLong();
     private volatile boolean closed;
 
-    /** The number of consecutive urgent messages for which entries have waited. Owned by the running turn. */
+    /** The number of consecutive urgent messages for which entries have waited. Owned by the running task. */
     private int overtakes;
 
-    /** Messages of one priority that wait for a turn. */
+    /** Messages of one priority that wait for a task. */
     interface Source {
         /**
-         * Delivers messages until none is ready or {@link Turn#onDelivered} returns false. A source that has more must
-         * {@linkplain TurnScheduler#add add} itself again.
+         * Delivers messages until none is ready. A source that has more afterward must add itself again.
+         *
+         * @param onDelivered must be called after each message, and returns whether another one may follow now
          */
-        void deliver(Turn turn);
+        void deliver(BooleanSupplier onDelivered);
+
+        /** Called instead of {@link #deliver} after the close. A queue need not react, because its owner closes it. */
+        default void cancel() {}
     }
 
-    /** @param pool submits turns, and must not reject tasks. One of its threads may block in the node's executor */
-    TurnScheduler(Executor executor, BooleanSupplier isShutDown, Executor pool, LongSupplier clock) {
+    /** @param pool submits tasks, and must not reject tasks. One of its threads may block in the node's executor */
+    CallbackScheduler(Executor executor, BooleanSupplier isShutDown, Executor pool, LongSupplier clock) {
         this.executor = executor;
         this.isShutDown = isShutDown;
         this.pool = pool;
         this.clock = clock;
-        this.log = new RateLimitedLogger(TurnScheduler.class, clock);
+        this.log = new RateLimitedLogger(CallbackScheduler.class, clock);
     }
 
     /** Runs a report before all messages. It must not throw. */
@@ -97,8 +101,19 @@ final class TurnScheduler {
 
     /** Lets a source deliver once, after the others of its priority. */
     void add(Source source, boolean isBulk) {
-        (isBulk ? bulk : urgent).add(source);
-        schedule();
+        Queue<Source> queue = isBulk ? bulk : urgent;
+        queue.add(source);
+        if (closed) {
+            cancelAll(queue);
+        } else {
+            schedule();
+        }
+    }
+
+    private static void cancelAll(Queue<Source> queue) {
+        for (Source source = queue.poll(); source != null; source = queue.poll()) {
+            source.cancel();
+        }
     }
 
     private boolean hasWork() {
@@ -106,7 +121,7 @@ final class TurnScheduler {
     }
 
     private void schedule() {
-        if (isScheduled || !tryBeginTurn()) {
+        if (isScheduled || !tryBeginTask()) {
             return;
         }
         Runnable submit = () -> submit(0);
@@ -117,7 +132,7 @@ final class TurnScheduler {
         }
     }
 
-    private synchronized boolean tryBeginTurn() {
+    private synchronized boolean tryBeginTask() {
         if (isScheduled || !hasWork()) {
             return false;
         }
@@ -126,19 +141,19 @@ final class TurnScheduler {
         return true;
     }
 
-    /** After the close, the executor may accept no further task, so the turn continues while there are reports. */
-    private synchronized boolean tryEndTurn() {
+    /** After the close, the executor may accept no further task, so this one continues while there are reports. */
+    private synchronized boolean tryEndTask() {
         isScheduled = closed && !reports.isEmpty() && !Interrupts.isSet();
         return !isScheduled;
     }
 
     private void submit(long waitedMillis) {
-        String failure = new Turn().submit();
+        String failure = new Task().submit();
         if (failure == null) {
             endSubmission();
         } else if (closed && (isShutDown.getAsBoolean() || waitedMillis >= ABANDON_MILLIS)) {
             log.warn("the callback executor {}; close the transport before shutting down its executor", failure);
-            abandonTurn();
+            abandonTask();
         } else {
             log.warn("the callback executor {}; retrying, while received messages wait", failure);
             long delay = Math.min(waitedMillis + 1, MAX_RETRY_MILLIS);
@@ -152,15 +167,17 @@ final class TurnScheduler {
         notifyAll();
     }
 
-    private synchronized void abandonTurn() {
+    private synchronized void abandonTask() {
         isScheduled = false;
         reports.clear();
         endSubmission();
     }
 
     /** One task on the node's executor. */
-    final class Turn implements Runnable {
-        /** Set by the turn when it starts, or by its submitter if it must not. */
+    private final class Task implements Runnable {
+        private final BooleanSupplier onDelivered = this::onDelivered;
+
+        /** Set by the task when it starts, or by its submitter if it must not. */
         private final AtomicBoolean isDecided = new AtomicBoolean();
 
         private volatile @Nullable Thread submitter;
@@ -171,7 +188,7 @@ final class TurnScheduler {
         private boolean isBulk;
         private int batch;
 
-        /** Returns null, or what the executor did instead of accepting this turn. */
+        /** Returns null, or what the executor did instead of accepting this task. */
         private @Nullable String submit() {
             submitter = Thread.currentThread();
             try {
@@ -204,12 +221,12 @@ final class TurnScheduler {
 
         /**
          * Delivers until the time is up, and then only what is urgent. Heartbeats that have arrived during a slow call
-         * must precede the election timer that became due during it. This overtime lasts no longer than the turn
+         * must precede the election timer that became due during it. This overtime lasts no longer than the task
          * before it, so that a flood cannot starve the node's ticks.
          */
         private void deliverAll() {
             long start = clock.getAsLong();
-            deliverUntil(start + TURN_NANOS);
+            deliverUntil(start + TASK_NANOS);
             deliverUrgent(start);
             if (isOvertime && clock.getAsLong() - endNanos >= MAX_OVERTIME_NANOS) {
                 // The slow call was itself part of the overtime.
@@ -246,7 +263,7 @@ final class TurnScheduler {
             Source source = closed ? null : (isBulk ? bulk : urgent).poll();
             if (source != null) {
                 batch = 0;
-                source.deliver(this);
+                source.deliver(onDelivered);
             }
             return source != null;
         }
@@ -256,7 +273,7 @@ final class TurnScheduler {
         }
 
         /** Counts a delivered message, and returns whether its source may deliver another one now. */
-        boolean onDelivered() {
+        private boolean onDelivered() {
             overtakes = !isBulk && !bulk.isEmpty() ? overtakes + 1 : 0;
             boolean isOtherPriorityDue = isBulk ? !urgent.isEmpty() : !isOvertime && overtakes >= MAX_OVERTAKES;
             return ++batch < BATCH_MESSAGES && !isOtherPriorityDue && reports.isEmpty() && !closed && !isOver();
@@ -268,8 +285,8 @@ final class TurnScheduler {
         }
 
         private void end() {
-            endedTurns.incrementAndGet();
-            while (!tryEndTurn()) {
+            endedTasks.incrementAndGet();
+            while (!tryEndTask()) {
                 runReport();
             }
             schedule();
@@ -280,23 +297,25 @@ final class TurnScheduler {
         return isScheduled;
     }
 
-    long endedTurns() {
-        return endedTurns.get();
+    long endedTasks() {
+        return endedTasks.get();
     }
 
-    /** Stops delivering messages, which their sources must then drop. Reports are still delivered. */
+    /** Stops delivering messages, and cancels their sources. Reports are still delivered. */
     void close() {
         closed = true;
+        cancelAll(urgent);
+        cancelAll(bulk);
     }
 
-    /** Implements {@link ExecutorHandoff#flush}. */
+    /** Implements {@link CallbackNode#flush}. */
     void flush(long millis) {
-        if (!Interrupts.awaitUninterruptibly(millis, this::awaitTurnForReports)) {
+        if (!Interrupts.awaitUninterruptibly(millis, this::awaitTaskForReports)) {
             log.warn("close timed out before the callback executor accepted the last reports");
         }
     }
 
-    private synchronized boolean awaitTurnForReports(long timeout, TimeUnit unit) throws InterruptedException {
+    private synchronized boolean awaitTaskForReports(long timeout, TimeUnit unit) throws InterruptedException {
         long end = System.nanoTime() + unit.toNanos(timeout);
         while (!reports.isEmpty() && (!isScheduled || submissions > 0)) {
             long left = end - System.nanoTime();
@@ -306,9 +325,5 @@ final class TurnScheduler {
             TimeUnit.NANOSECONDS.timedWait(this, left);
         }
         return true;
-    }
-
-    boolean isClosed() {
-        return closed;
     }
 }
