@@ -670,8 +670,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             List<TransportListener> all = new ArrayList<>(listeners);
             observer.ifPresent(all::add);
             observer.map(TransportObserver::listeners).ifPresent(all::addAll);
-            ListeningTransport transport = new ListeningTransport(
-                    runtimes.apply(config, all), connections, addresses, directory, observer);
+            ListeningTransport transport =
+                    new ListeningTransport(runtimes.apply(config, all), connections, addresses, directory, observer);
             peers.forEach(transport::addPeer);
             return transport;
         }

@@ -52,7 +52,7 @@ final class OutboundSnapshots {
     private final Set<CompletableFuture<Void>> unreported = ConcurrentHashMap.newKeySet();
 
     /** For each member, a future per unfinished transfer, oldest first. It completes when the transfer may start. */
-    @GuardedBy("this") private final Map<MemberId, Set<CompletableFuture<Void>>> turns = new HashMap<>();
+    @GuardedBy("this") private final Map<MemberId, Set<CompletableFuture<Void>>> slots = new HashMap<>();
 
     OutboundSnapshots(ClientSession.Context context) {
         this.context = context;
@@ -77,8 +77,8 @@ final class OutboundSnapshots {
         CompletableFuture<Void> transfer = session == null
                 ? CompletableFuture.failedFuture(new IOException("not connected to the sidecar"))
                 : session.newOperation();
-        CompletableFuture<Void> turn = new CompletableFuture<>();
-        updateTurns(snapshot.peer(), queue -> queue.add(turn));
+        CompletableFuture<Void> slot = new CompletableFuture<>();
+        updateSlots(snapshot.peer(), queue -> queue.add(slot));
         CompletableFuture<Void> result = new CompletableFuture<>();
         result.whenComplete((done, failure) -> transfer.cancel(false));
         long size = prepare(data, transfer);
@@ -87,7 +87,7 @@ final class OutboundSnapshots {
         transfer.whenCompleteAsync(
                 (done, failure) -> {
                     connection.close();
-                    updateTurns(snapshot.peer(), queue -> queue.remove(turn));
+                    updateSlots(snapshot.peer(), queue -> queue.remove(slot));
                     data.close();
                     report(
                             snapshot,
@@ -122,13 +122,13 @@ final class OutboundSnapshots {
                     response = connection.expect(WAITING, RESULT);
                 }
                 if (response.hasWaiting()) {
-                    updateTurns(snapshot.peer(), queue -> queue.remove(turn));
+                    updateSlots(snapshot.peer(), queue -> queue.remove(slot));
                     response = connection.expect(RESULT);
                 }
                 String error = response.getResult().getError();
                 Stages.complete(transfer, error.isEmpty() ? null : new IOException(error));
             };
-            turn.thenRun(() -> session.start(transfer, exchange));
+            slot.thenRun(() -> session.start(transfer, exchange));
         }
         return result;
     }
@@ -145,10 +145,10 @@ final class OutboundSnapshots {
         }
     }
 
-    private synchronized void updateTurns(MemberId member, Consumer<Set<CompletableFuture<Void>>> change) {
-        Set<CompletableFuture<Void>> queue = turns.computeIfAbsent(member, id -> new LinkedHashSet<>());
+    private synchronized void updateSlots(MemberId member, Consumer<Set<CompletableFuture<Void>>> change) {
+        Set<CompletableFuture<Void>> queue = slots.computeIfAbsent(member, id -> new LinkedHashSet<>());
         change.accept(queue);
-        queue.stream().limit(MAX_TRANSFERS_PER_MEMBER).forEach(turn -> turn.complete(null));
+        queue.stream().limit(MAX_TRANSFERS_PER_MEMBER).forEach(slot -> slot.complete(null));
     }
 
     private void report(Envelope snapshot, @Nullable SnapshotFailedException failure, CompletableFuture<Void> result) {

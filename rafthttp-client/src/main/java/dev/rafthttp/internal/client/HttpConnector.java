@@ -42,7 +42,7 @@ record HttpConnector(PeerEnvironment environment, AnyHostClient http, RequestHea
 
     private Extensions offer(URI url, DialedStream.Listener listener) {
         Extensions offer = Extensions.offer(environment.config(), HttpScheme.HTTPS.is(url.getScheme()));
-        return listener.turn().isDone() ? offer : offer.withStandby();
+        return listener.handover().isDone() ? offer : offer.withStandby();
     }
 
     @Override

@@ -189,8 +189,8 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
         responseBody = content;
         ContentReader contentReader = ContentReader.ofResponse(content, environment.executor(), this);
         reader = contentReader;
-        CompletionStage<Void> turn = listener.turn();
-        turn.whenComplete((ignored, failure) -> {
+        CompletionStage<Void> handover = listener.handover();
+        handover.whenComplete((ignored, failure) -> {
             accept();
             contentReader.start();
         });

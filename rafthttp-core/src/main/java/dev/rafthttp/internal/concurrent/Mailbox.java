@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
  * needs no locks or volatile fields. It corresponds to a goroutine with a {@code select} loop in etcd.
  *
  * <p>A mailbox has no thread of its own. A thread that posts to an idle mailbox runs it, which avoids a handoff.
- * Posting to a busy mailbox, including from within an event, only enqueues. A thread's turn ends after {@value
- * #TURN_EVENTS} events or {@linkplain #endTurn on request}, and the executor takes over.
+ * Posting to a busy mailbox, including from within an event, only enqueues. A thread's run ends after {@value
+ * #EVENTS_PER_RUN} events or {@linkplain #yieldThread on request}, and the executor takes over.
  *
  * <p>{@link #pending} counts the unfinished events. The thread that increments it from zero owns the mailbox until it
  * returns to zero. Each event happens-before the next, because its thread updates this counter afterward.
@@ -27,14 +27,14 @@ public final class Mailbox implements Executor {
     private static final Logger LOG = LoggerFactory.getLogger(Mailbox.class);
 
     /**
-     * The maximum number of events that a thread runs in one turn. The limit is far above the number of events that a
+     * The maximum number of events that a thread handles in one run. The limit is far above the number of events that a
      * single call triggers, but low enough that a caller does not spend long running other threads' events.
      */
-    static final int TURN_EVENTS = 64;
+    static final int EVENTS_PER_RUN = 64;
 
     private final Queue<Runnable> events = new MpscUnboundedAtomicArrayQueue<>(16);
     private final AtomicInteger pending = new AtomicInteger();
-    private final Runnable turn = this::runTurn;
+    private final Runnable run = this::runEvents;
     private final Executor executor;
 
     /**
@@ -55,14 +55,14 @@ public final class Mailbox implements Executor {
     @Override
     public void execute(Runnable event) {
         if (post(event)) {
-            runTurn();
+            runEvents();
         }
     }
 
     /** Posts an event. If the mailbox is idle, the event runs on the executor instead of the calling thread. */
     public void executeLater(Runnable event) {
         if (post(event)) {
-            executor.execute(turn);
+            executor.execute(run);
         }
     }
 
@@ -71,8 +71,8 @@ public final class Mailbox implements Executor {
         return pending.getAndIncrement() == 0;
     }
 
-    /** Ends the current turn, so that the remaining events run on the executor. Call this from a long-running event. */
-    public void endTurn() {
+    /** Ends the current run, so that the remaining events run on the executor. Call this from a long-running event. */
+    public void yieldThread() {
         assertCurrent();
         eventsLeft = 0;
     }
@@ -88,11 +88,11 @@ public final class Mailbox implements Executor {
                 .walk(frames -> frames.skip(1).anyMatch(frame -> frame.getDeclaringClass() == Mailbox.class));
     }
 
-    private void runTurn() {
-        eventsLeft = TURN_EVENTS;
+    private void runEvents() {
+        eventsLeft = EVENTS_PER_RUN;
         do {
             if (eventsLeft-- == 0) {
-                executor.execute(turn);
+                executor.execute(run);
                 return;
             }
             handle(events.remove());

@@ -13,7 +13,7 @@ import java.util.concurrent.Executor;
  * this, a sender may write only a few lanes in a row. The remaining lanes wait for a shared thread, and accumulate
  * messages in the meantime.
  *
- * <p>Urgent turns run first, so that heartbeats do not wait behind the entries for other peers. Thread-safe.
+ * <p>Urgent tasks run first, so that heartbeats do not wait behind the entries for other peers. Thread-safe.
  */
 public final class WriteScheduler {
 
@@ -29,7 +29,7 @@ public final class WriteScheduler {
      */
     static final int MAX_SENDER_WRITES = 8;
 
-    /** Maximum consecutive urgent turns while a bulk turn is waiting. */
+    /** Maximum consecutive urgent tasks while a bulk task is waiting. */
     static final int MAX_CONSECUTIVE_URGENT = 16;
 
     private final Executor threads;
@@ -76,17 +76,17 @@ public final class WriteScheduler {
     }
 
     /** Schedules a high-priority task for a mailbox that may have heartbeats to write. */
-    public void executeUrgent(Runnable turn) {
+    public void executeUrgent(Runnable task) {
         synchronized (this) {
-            urgent.add(turn);
+            urgent.add(task);
         }
         threads.execute(runNext);
     }
 
     /** Schedules a low-priority task for a mailbox that writes log entries. */
-    public void executeBulk(Runnable turn) {
+    public void executeBulk(Runnable task) {
         synchronized (this) {
-            bulk.add(turn);
+            bulk.add(task);
         }
         threads.execute(runNext);
     }

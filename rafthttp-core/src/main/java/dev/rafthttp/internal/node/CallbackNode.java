@@ -104,7 +104,8 @@ public final class CallbackNode implements RaftNode, ReportHandler {
         }
         Message message = envelope.message();
         boolean isSnapshot = message.getType() == MessageType.MsgSnap;
-        var call = new QueuedCall(message, isSnapshot ? () -> callForSnapshot(method) : method, new CompletableFuture<>());
+        var call =
+                new QueuedCall(message, isSnapshot ? () -> callForSnapshot(method) : method, new CompletableFuture<>());
         scheduler.add(call, QueuedMessage.isBulk(envelope));
         return call.result();
     }
@@ -165,9 +166,10 @@ public final class CallbackNode implements RaftNode, ReportHandler {
     public CompletionStage<Void> processStored(Envelope snapshot) throws Exception {
         BlockingWatch.Call call = begin();
         try {
-            return requireStage(ChargeLedger.IS_ENABLED
-                    ? ledger.during(() -> callback.processSnapshot(snapshot))
-                    : callback.processSnapshot(snapshot));
+            return requireStage(
+                    ChargeLedger.IS_ENABLED
+                            ? ledger.during(() -> callback.processSnapshot(snapshot))
+                            : callback.processSnapshot(snapshot));
         } finally {
             call.end();
         }

@@ -120,7 +120,7 @@ public final class PeerStreams {
     /**
      * Attaches an outbound push stream, replacing the lane's current one.
      *
-     * @param dial if not null, the stream is on standby until the dial's {@linkplain DialedStream.Listener#turn turn}
+     * @param dial if not null, the stream is on standby until its {@link DialedStream.Listener#handover}
      */
     public OutboundStream attach(
             StreamType type, StreamSink sink, Extensions extensions, DialedStream.@Nullable Listener dial) {
@@ -150,12 +150,12 @@ public final class PeerStreams {
                     extensions.compression().map(Compression::name));
             writer(type).attach(stream);
         };
-        if (dial == null || Stages.isDone(dial.turn())) {
+        if (dial == null || Stages.isDone(dial.handover())) {
             attach.run();
         } else {
             writer(type).standBy(stream, dial::acknowledged);
-            CompletionStage<Void> turn = dial.turn();
-            turn.thenRun(attach);
+            CompletionStage<Void> handover = dial.handover();
+            handover.thenRun(attach);
         }
         return stream;
     }

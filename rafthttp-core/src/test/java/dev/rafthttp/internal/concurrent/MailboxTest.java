@@ -39,21 +39,21 @@ class MailboxTest {
     @Test
     void shouldContinueOnExecutorWhenTurnLimitIsReached() {
         mailbox.execute(() -> {
-            for (int i = 0; i < Mailbox.TURN_EVENTS; i++) {
+            for (int i = 0; i < Mailbox.EVENTS_PER_RUN; i++) {
                 mailbox.execute(() -> ran.add(0));
             }
         });
-        assertThat(ran).hasSize(Mailbox.TURN_EVENTS - 1);
+        assertThat(ran).hasSize(Mailbox.EVENTS_PER_RUN - 1);
 
         executor.runAll();
-        assertThat(ran).hasSize(Mailbox.TURN_EVENTS);
+        assertThat(ran).hasSize(Mailbox.EVENTS_PER_RUN);
     }
 
     @Test
-    void shouldContinueOnExecutorWhenEventEndsTurn() {
+    void shouldContinueOnExecutorWhenEventYieldsThread() {
         mailbox.execute(() -> {
             mailbox.execute(() -> ran.add(1));
-            mailbox.endTurn();
+            mailbox.yieldThread();
         });
         assertThat(ran).isEmpty();
 

@@ -97,7 +97,7 @@ class InterleavingsIT {
                     () -> {
                         mailbox.execute(() -> {
                             digits[0] = digits[0] * 10 + 1;
-                            mailbox.endTurn();
+                            mailbox.yieldThread();
                         });
                         mailbox.execute(() -> digits[0] = digits[0] * 10 + 2);
                     },

@@ -333,7 +333,7 @@ final class Network {
             this.peer = peer;
             this.type = type;
             this.listener = listener;
-            this.isStandby = !listener.turn().isDone();
+            this.isStandby = !listener.handover().isDone();
         }
 
         /** Handles the request on the server. {@code sender} is the server's {@code Peer} for the client. */
@@ -528,7 +528,7 @@ final class Network {
             this.peer = peer;
             this.type = type;
             this.listener = listener;
-            this.isStandby = !listener.turn().isDone();
+            this.isStandby = !listener.handover().isDone();
             this.dial = client.nextRequest();
             this.sender = new BatchSender(
                     client.environment(TransportListener.NONE), peer.id(), peer.streams()::attach, type, this, this);
@@ -630,8 +630,8 @@ final class Network {
         }
 
         @Override
-        public CompletableFuture<Void> turn() {
-            return listener.turn();
+        public CompletableFuture<Void> handover() {
+            return listener.handover();
         }
 
         @Override
@@ -652,7 +652,7 @@ final class Network {
                 granted = true;
                 peer.identity().incarnationAnnounced(far.owner.node.incarnation());
                 near().pause();
-                listener.turn().minimalCompletionStage().thenRun(this::accept);
+                listener.handover().minimalCompletionStage().thenRun(this::accept);
             });
             reader.streams().limitsAnnounced(peer.streams().ownLimits());
             reader.streams().attach(type, far, false);

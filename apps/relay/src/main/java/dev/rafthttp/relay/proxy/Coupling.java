@@ -91,7 +91,7 @@ final class Coupling {
         this.streams = streams;
         this.scheduler = scheduler;
         this.listener = listener;
-        this.mailbox = new Mailbox(turn -> scheduler.schedule(turn, 0));
+        this.mailbox = new Mailbox(task -> scheduler.schedule(task, 0));
     }
 
     boolean isAttached() {

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param reports calls the application's {@link ReportHandler}
  * @param executor runs reports, backlogged proposals and the write scheduler. It must start a task even while others
  *     block, and must never reject one
- * @param writeScheduler runs the mailbox turns that are not run by the posting thread
+ * @param writeScheduler runs the mailbox events that are not run by the posting thread
  * @param random a thread-safe source of jitter
  */
 public record PeerEnvironment(

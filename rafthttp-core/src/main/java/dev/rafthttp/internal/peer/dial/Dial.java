@@ -48,8 +48,8 @@ final class Dial implements DialedStream.Listener {
     /** The peer's configured URLs when the dial started. */
     final Set<URI> configuredUrls;
 
-    /** See {@link #turn()}. */
-    final CompletableFuture<Void> turn = new CompletableFuture<>();
+    /** See {@link #handover()}. */
+    final CompletableFuture<Void> handover = new CompletableFuture<>();
 
     State state = State.DIALING;
     long startNanos;
@@ -116,14 +116,14 @@ final class Dial implements DialedStream.Listener {
     }
 
     @Override
-    public CompletableFuture<Void> turn() {
-        return turn;
+    public CompletableFuture<Void> handover() {
+        return handover;
     }
 
     @Override
     public void opened() {
         post(() -> {
-            awaitsAcknowledgement = !turn.isDone() && !spec.isBatched();
+            awaitsAcknowledgement = !handover.isDone() && !spec.isBatched();
             openIfFasterThan(MAX_PROXY_DELAY_NANOS);
         });
     }
@@ -269,8 +269,8 @@ final class Dial implements DialedStream.Listener {
         Dial next = successor;
         if (next != null) {
             next.abort(cause);
-            // A stream that waits for its turn is not being read, and would not notice that it is closed.
-            next.turn.completeExceptionally(cause);
+            // A stream that waits for the handover is not being read, and would not notice that it is closed.
+            next.handover.completeExceptionally(cause);
         }
     }
 

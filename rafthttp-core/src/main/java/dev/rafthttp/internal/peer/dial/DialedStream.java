@@ -49,14 +49,14 @@ public interface DialedStream {
         /** Called when the stream has carried so much data that it must be renewed. */
         void expired();
 
-        /** Called when the peer acknowledges a link heartbeat on a push stream that is waiting for its turn. */
+        /** Called when the peer acknowledges a link heartbeat on a push stream that is waiting for the handover. */
         void acknowledged(long roundTripNanos);
 
         /**
          * Returns a future that completes when the lane's previous stream has ended, and fails if this stream is
          * abandoned first. The stream carries no messages until then.
          */
-        CompletableFuture<Void> turn();
+        CompletableFuture<Void> handover();
 
         /** Returns whether a replacement has been dialed, in which case the end of this stream is not a failure. */
         boolean hasSuccessor();

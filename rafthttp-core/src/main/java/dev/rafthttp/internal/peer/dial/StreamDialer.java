@@ -202,7 +202,7 @@ final class StreamDialer {
     private void dialCurrent(ConnectionSpec spec, @Nullable RaftTransportException streamFailure) {
         Dial dial = new Dial(spec, this, connector, peer, environment.scheduler());
         dial.streamFailure = streamFailure;
-        dial.turn.complete(null);
+        dial.handover.complete(null);
         current = dial;
         if (served == null) {
             served = spec.certificates();
@@ -335,7 +335,7 @@ final class StreamDialer {
         boolean isReplaced = isGraceful || (peer.dialect() == Dialect.ETCD && last != State.ABORTED);
         if (successor != null && isReplaced && policy.invalidReason(successor) == null) {
             current = successor;
-            successor.turn.complete(null);
+            successor.handover.complete(null);
             scheduleDial(reason, age);
             review(0);
         } else {

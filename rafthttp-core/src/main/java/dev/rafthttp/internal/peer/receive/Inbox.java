@@ -63,8 +63,8 @@ public final class Inbox {
         this.peer = peer;
         this.events = events;
         this.restarts = restarts;
-        this.rules = new MessageRules(
-                config.memberId(), new RemovalCheck(environment.isRemoved()), config.unknownTypes());
+        this.rules =
+                new MessageRules(config.memberId(), new RemovalCheck(environment.isRemoved()), config.unknownTypes());
         this.backlogFull = backlogFull;
     }
 

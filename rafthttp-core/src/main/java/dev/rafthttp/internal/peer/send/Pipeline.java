@@ -109,7 +109,7 @@ public final class Pipeline {
     private boolean step() {
         mailbox.assertCurrent();
         if (IoThread.isCurrent() && queue.bytes() > SELECTOR_BYTES && inFlight.get() < maxInFlight) {
-            mailbox.endTurn();
+            mailbox.yieldThread();
             flusher.signal();
             return false;
         }

@@ -66,7 +66,7 @@ public final class StreamWriter {
      * Maximum number of consecutive writes before the thread moves on to other lanes or returns to the sender. Each
      * write is at most 128 KiB.
      */
-    private static final int WRITES_PER_TURN = 4;
+    private static final int WRITES_PER_RUN = 4;
 
     /** If the queue exceeds this size, a selector thread hands the encoding off to another thread. */
     private static final int SELECTOR_BYTES = 256 << 10;
@@ -561,8 +561,8 @@ public final class StreamWriter {
         if (!stream.hasPiece() && !encodeNext(stream)) {
             return false;
         }
-        if (++consecutiveWrites % WRITES_PER_TURN == 0) {
-            mailbox.endTurn();
+        if (++consecutiveWrites % WRITES_PER_RUN == 0) {
+            mailbox.yieldThread();
         }
         stream.writePiece();
         return true;
@@ -580,7 +580,7 @@ public final class StreamWriter {
     /** Encodes the next messages. Returns whether there is anything to write now. */
     private boolean encodeNext(OutboundStream stream) {
         if (IoThread.isCurrent() && queue.bytes() > SELECTOR_BYTES) {
-            mailbox.endTurn();
+            mailbox.yieldThread();
             flusher.signal();
             return false;
         }

@@ -69,7 +69,7 @@ class BatchSenderTest {
                 public void acknowledged(long roundTripNanos) {}
 
                 @Override
-                public CompletableFuture<Void> turn() {
+                public CompletableFuture<Void> handover() {
                     return CompletableFuture.completedFuture(null);
                 }
 

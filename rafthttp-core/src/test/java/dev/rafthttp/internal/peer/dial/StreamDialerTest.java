@@ -537,7 +537,7 @@ class StreamDialerTest {
 
         assertThat(batches.isFinished).isTrue();
         assertThat(last().isBatched).isFalse();
-        assertThat(last().listener.turn()).isCompleted();
+        assertThat(last().listener.handover()).isCompleted();
         assertThat(harness.raft.unreachable()).isEmpty();
         assertThat(log.warnings())
                 .singleElement()
