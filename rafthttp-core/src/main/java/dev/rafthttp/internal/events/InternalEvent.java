@@ -35,15 +35,6 @@ public sealed interface InternalEvent {
     /** The peer announced its version in a stream request or response. */
     record VersionAnnounced(ServerVersion version) implements InternalEvent {}
 
-    /** The peer's open streams have been silent for long enough to report it to Raft. */
-    record Silent() implements InternalEvent {}
-
-    /** A {@link Silent} peer has been silent for long enough to count as inactive. */
-    record Unresponsive(long silenceNanos) implements InternalEvent {}
-
-    /** A {@link Silent} peer is responding again. */
-    record Responsive() implements InternalEvent {}
-
     /** A snapshot transfer is in progress. Emitted at most once per second for each transfer. */
     record SnapshotProgressed(SnapshotProgress progress) implements InternalEvent {}
 

@@ -83,7 +83,6 @@ public final class Listeners implements TransportListener {
         log.error("listener threw an exception", failure);
     }
 
-    // Each method has its own loop, because a shared one would allocate a lambda on the message path.
     private final class Combined implements InternalListener {
         private final PeerListener[] listeners;
 
@@ -98,32 +97,20 @@ public final class Listeners implements TransportListener {
         @Override
         public void onEvent(PeerEvent event) {
             for (PeerListener each : listeners) {
-                boolean wasInterrupted = Interrupts.isSet();
-                try {
-                    each.onEvent(event);
-                } catch (Throwable e) {
-                    failed(e);
-                } finally {
-                    Interrupts.restore(wasInterrupted);
-                }
+                isolate(() -> each.onEvent(event));
             }
         }
 
         @Override
         public void onEvent(InternalEvent event) {
             for (PeerListener each : listeners) {
-                boolean wasInterrupted = Interrupts.isSet();
-                try {
-                    if (each instanceof InternalListener internal) {
-                        internal.onEvent(event);
-                    }
-                } catch (Throwable e) {
-                    failed(e);
-                } finally {
-                    Interrupts.restore(wasInterrupted);
+                if (each instanceof InternalListener internal) {
+                    isolate(() -> internal.onEvent(event));
                 }
             }
         }
+
+        // The next two methods do not call isolate, which would allocate a lambda on the message path.
 
         @Override
         public void sent(Lane lane, MessageType type, int messages, long bytes) {

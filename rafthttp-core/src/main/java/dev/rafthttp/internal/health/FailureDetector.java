@@ -69,6 +69,16 @@ public final class FailureDetector {
         return adjusted + Math.min(MAX_MARGIN_NANOS, 3 * lowest);
     }
 
+    /** Returns how long the peer may be silent, in nanoseconds, before it counts as inactive. */
+    long inactiveNanos(Dialect dialect) {
+        long report = reportNanos(dialect);
+        // In etcd's dialect, the peer is reported as unreachable after one missed link heartbeat, but is marked
+        // inactive only after the second.
+        return dialect == Dialect.PUSH
+                ? report
+                : Math.min(2 * report, config.timers().readTimeout().toNanos() / 10 * 9);
+    }
+
     /** Returns how long a stream or post may be silent, in nanoseconds, before it is closed. */
     public synchronized long closeNanos(long floorNanos) {
         // Limit the effect of outliers, such as a link heartbeat that was delayed while the peer was suspended.

@@ -3,7 +3,6 @@ package dev.rafthttp.internal.health;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.Log;
@@ -12,7 +11,6 @@ import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.protocol.RejectedException;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
-import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
@@ -25,7 +23,10 @@ import org.slf4j.event.Level;
 
 /**
  * Logs one line when a peer becomes unreachable and one when it recovers, regardless of how many streams, dials and
- * messages fail in between. The first line is a warning, unless the peer has shut down cleanly. Thread-safe.
+ * messages fail in between. The first line is a warning, unless the peer has shut down cleanly.
+ *
+ * <p>The caller decides when the peer is down: {@link PeerHealth} for one link, and the relay for all links to a
+ * member. Thread-safe.
  */
 public final class OutageLog {
     private static final Logger LOG = LoggerFactory.getLogger(OutageLog.class);
@@ -48,15 +49,16 @@ public final class OutageLog {
     /** An outage that begins within this time after a graceful close is logged as a shutdown. */
     private static final long SHUTDOWN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private enum State {
-        STARTING,
+    /** What the log has said about the peer. */
+    private enum Logged {
+        NOTHING,
         CONNECTED,
         /** A stream was lost. The warning is deferred until the grace period expires. */
         LOST,
         SHUT_DOWN,
         UNREACHABLE,
         /** The peer is unreachable, but the tolerance or the rate limit has suppressed the warning so far. */
-        UNLOGGED
+        SUPPRESSED
     }
 
     private final MemberId peer;
@@ -66,8 +68,6 @@ public final class OutageLog {
     private final Level info;
     private final RateLimitedLogger limiter;
     private final LongAdder dropped = new LongAdder();
-
-    @GuardedBy("this") private final Set<StreamType> failedStreams = EnumSet.noneOf(StreamType.class);
 
     @GuardedBy("this") private final Set<String> rejections = new HashSet<>();
 
@@ -81,7 +81,7 @@ public final class OutageLog {
 
     @GuardedBy("this") private Scheduler.Cancellable graceTimer = Scheduler.Cancellable.NONE;
 
-    private volatile State state = State.STARTING;
+    @GuardedBy("this") private Logged logged = Logged.NOTHING;
 
     /**
      * @param level WARN, or DEBUG if the application logs outages itself
@@ -96,9 +96,8 @@ public final class OutageLog {
         this.limiter = new RateLimitedLogger(LOG, clock::nanoTime, MAX_OUTAGES);
     }
 
-    boolean isOngoing() {
-        State current = state;
-        return current != State.STARTING && current != State.CONNECTED;
+    @GuardedBy("this") private boolean isOngoing() {
+        return logged != Logged.NOTHING && logged != Logged.CONNECTED;
     }
 
     void messageDropped() {
@@ -118,28 +117,21 @@ public final class OutageLog {
         gracefulCloseNanos = clock.nanoTime();
     }
 
-    synchronized void streamLost(StreamType type, Throwable cause) {
-        failedStreams.add(type);
+    synchronized void streamLost(Throwable cause) {
         String reason = Failures.brief(Objects.requireNonNullElse(cause.getCause(), cause));
         if (!isOngoing()) {
             lossWarning = "lost connection to peer " + peer + ": " + reason + "; reconnecting";
             start();
-            state = State.LOST;
+            logged = Logged.LOST;
             graceTimer = clock.schedule(this::endGrace, GRACE_NANOS);
         }
     }
 
     private synchronized void endGrace() {
-        if (state == State.LOST) {
+        if (logged == Logged.LOST) {
             graceTimer.cancel();
             logStart(lossWarning);
         }
-    }
-
-    /** Logs a failed dial of a stream that must reopen before the outage ends. */
-    synchronized void dialFailed(StreamType type, RaftTransportException failure) {
-        failedStreams.add(type);
-        dialFailed(failure);
     }
 
     /**
@@ -154,7 +146,7 @@ public final class OutageLog {
         String line = cause.getMessage() + "; retrying";
         if (!isRejection(cause)) {
             failed(line);
-        } else if (state != State.UNREACHABLE) {
+        } else if (logged != Logged.UNREACHABLE) {
             rejections.add(line);
             warn(line);
         } else if (rejections.size() < MAX_REJECTIONS && rejections.add(line)) {
@@ -179,54 +171,57 @@ public final class OutageLog {
         return failure.isPermanent();
     }
 
+    void postFailed(Throwable cause) {
+        failed("failed to send POST request to peer " + peer + ": " + Failures.brief(cause));
+    }
+
+    void silent(long nanos) {
+        failed("peer " + peer + " has been silent for " + TimeUnit.NANOSECONDS.toMillis(nanos) + " ms");
+    }
+
     /** Records the start of an outage, unless an ongoing outage has already been logged. */
-    synchronized void failed(String line) {
+    private synchronized void failed(String line) {
         start();
-        if (state == State.UNLOGGED) {
+        if (logged == Logged.SUPPRESSED) {
             logStart(line);
         }
     }
 
     @GuardedBy("this") private void logStart(String line) {
         if (isShutdownExpected && startNanos - gracefulCloseNanos < SHUTDOWN_NANOS) {
-            state = State.SHUT_DOWN;
+            logged = Logged.SHUT_DOWN;
             Log.at(info, LOG, "peer {} has shut down", peer);
         } else {
             warn(line);
         }
     }
 
-    private void warn(String line) {
-        state = limiter.log(warn, "{}", line) ? State.UNREACHABLE : State.UNLOGGED;
+    @GuardedBy("this") private void warn(String line) {
+        logged = limiter.log(warn, "{}", line) ? Logged.UNREACHABLE : Logged.SUPPRESSED;
     }
 
     @GuardedBy("this") private void start() {
         if (!isOngoing()) {
             startNanos = clock.nanoTime();
-            state = State.UNLOGGED;
+            logged = Logged.SUPPRESSED;
         }
     }
 
-    synchronized void streamOpened(StreamType type) {
-        failedStreams.remove(type);
-        reached();
-    }
-
-    /** Ends the outage, unless a stream is still down. */
+    /** Ends the outage, if there is one. */
     public synchronized void reached() {
-        if (state == State.CONNECTED || !failedStreams.isEmpty()) {
+        if (logged == Logged.CONNECTED) {
             return;
         }
         endGrace();
         long messages = dropped.sumThenReset();
-        if (state == State.STARTING) {
+        if (logged == Logged.NOTHING) {
             Log.at(info, LOG, "connected to peer {}", peer);
-        } else if (state != State.UNLOGGED) {
+        } else if (logged != Logged.SUPPRESSED) {
             long millis = TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - startNanos);
             String drops = messages == 0 ? "" : " (" + LogText.count(messages, "message") + " dropped)";
             Log.at(info, LOG, "connected to peer {} after {} ms{}", peer, millis, drops);
         }
-        state = State.CONNECTED;
+        logged = Logged.CONNECTED;
         isShutdownExpected = false;
         rejections.clear();
     }

@@ -1,127 +1,207 @@
 package dev.rafthttp.internal.health;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.rafthttp.Dialect;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.ProbeStatus;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.concurrent.Clock;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
+import dev.rafthttp.internal.health.PeerState.Signal;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
+import dev.rafthttp.spi.PeerEvent.StreamEnd;
+import dev.rafthttp.spi.PeerListener;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives from a peer's events whether it is active, and its timeouts. As in etcd's {@code peerStatus}, a peer is
- * active while a stream is attached. Without a stream, the outcome of the last post decides.
+ * Decides whether a peer is down. It turns the peer's events and silences into transitions of its {@link PeerState}, to
+ * which the status, the log and the reports react. As in etcd's {@code peerStatus}, a peer is active while a stream is
+ * attached. Without a stream, the outcome of the last post decides.
  *
- * <p>Thread-safe. Changes of activity are emitted in order and outside the lock. If another thread is already emitting
- * one, that thread also emits the next.
+ * <p>Thread-safe. The listeners learn of transitions in order and outside the lock. If another thread is already
+ * telling them of one, that thread also tells them of the next.
  */
 public final class PeerHealth implements InternalListener {
     /** How long a failed attempt counts as evidence of an outage. A peer that is down is dialed more often. */
     private static final long OUTAGE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private final Direction dialed;
+    private final Dialect dialect;
     private final Clock clock;
     private final LongSupplier received;
-    private final Consumer<PeerEvent> events;
+    private final OutageLog log;
+    private final PeerReports reports;
+    private final PeerListener listeners;
     private final FailureDetector detector;
     private final SpaceShortage shortage;
     private volatile @Nullable ProbeStatus probe;
     private volatile boolean hasStreamRoundTrips;
-    private volatile boolean closed;
+
+    /** Written with the lock held. */
+    private volatile PeerState state = PeerState.IDLE;
+
+    /** When a stream last opened or a post succeeded, which ends a silence too. */
+    private volatile long reachedNanos;
 
     /** The last attempt to reach the peer, if it failed and no stream or response has arrived since. */
     private volatile @Nullable FailedAttempt failedAttempt;
 
-    // Guarded by this, but used in lambdas, which Error Prone cannot check.
-    private final Set<PeerEvent.StreamOpened> streams = new HashSet<>();
+    /** The open streams that prove that the peer is reachable. */
+    @GuardedBy("this") private final Set<PeerEvent.StreamOpened> streams = new HashSet<>();
 
-    @GuardedBy("this") private final Queue<PeerEvent> changes = new ArrayDeque<>();
+    /** The streams that this member dials, and that have failed and not reopened. */
+    @GuardedBy("this") private final Set<StreamType> failedStreams = EnumSet.noneOf(StreamType.class);
 
-    @GuardedBy("this") private boolean isEmitting;
+    @GuardedBy("this") private final Queue<Runnable> reactions = new ArrayDeque<>();
+
+    @GuardedBy("this") private boolean isReacting;
 
     @GuardedBy("this") private @Nullable Instant activeSince;
 
     /** @param received the number of messages that had arrived by then */
     private record FailedAttempt(long nanos, long received, String error) {}
 
-    /**
-     * @param dialed the direction of the streams that this member dials
-     * @param received supplies the number of messages that have arrived from the peer
-     */
+    /** @param received supplies the number of messages that have arrived from the peer */
     public PeerHealth(
-            TransportConfig config, Direction dialed, Clock clock, LongSupplier received, Consumer<PeerEvent> events) {
-
-        this.dialed = dialed;
+            TransportConfig config,
+            Dialect dialect,
+            Clock clock,
+            LongSupplier received,
+            OutageLog log,
+            PeerReports reports,
+            PeerListener listeners) {
+        this.dialect = dialect;
         this.clock = clock;
         this.received = received;
-        this.events = events;
+        this.log = log;
+        this.reports = reports;
+        this.listeners = listeners;
         this.detector = new FailureDetector(config);
         this.shortage = new SpaceShortage(clock);
+        this.reachedNanos = clock.nanoTime();
     }
 
     @Override
     public void onEvent(PeerEvent event) {
-        trackAttempts(event);
         if (event instanceof PeerEvent.RoundTrip trip) {
             measured(trip.lane(), trip.nanos());
-        } else if (event instanceof PeerEvent.StreamOpened stream && provesReachable(stream)) {
-            // The peer may have restarted with a version that does not acknowledge link heartbeats.
-            hasStreamRoundTrips = false;
-            updateActive(active -> streams.add(stream) || active);
+        } else if (event instanceof PeerEvent.StreamOpened stream) {
+            update(() -> streamOpened(stream));
         } else if (event instanceof PeerEvent.StreamClosed stream) {
-            var opened = new PeerEvent.StreamOpened(stream.type(), stream.direction());
-            updateActive(active -> !(streams.remove(opened) && streams.isEmpty()) && active);
+            update(() -> streamClosed(stream));
+        } else if (event instanceof PeerEvent.DialFailed dial && !dial.canceled()) {
+            update(() -> dialFailed(dial));
         }
-    }
-
-    /** Marks the peer as inactive for good. Call before closing its streams, whose loss is then not an outage. */
-    public void close() {
-        closed = true;
-        updateActive(active -> false);
     }
 
     @Override
     public void onEvent(InternalEvent event) {
         if (event instanceof InternalEvent.Posted post) {
-            failedAttempt = null;
-            if (post.envelope().message().getType() == MessageType.MsgSnap) {
-                shortage.recordAccepted(sizeOf(post.envelope(), post.dataBytes()));
-            }
-            updateActive(active -> true);
+            update(() -> posted(post));
         } else if (event instanceof InternalEvent.PostFailed post) {
-            // A snapshot also fails for local reasons, so its sender decides whether the peer was unreachable.
-            if (post.envelope().message().getType() != MessageType.MsgSnap) {
-                attemptFailed(post.cause());
-            } else {
-                Rejection.behind(post.cause())
-                        .filter(Rejection::isOutOfSpace)
-                        .ifPresent(response -> shortage.recordRejected(
-                                post.envelope().group(), sizeOf(post.envelope(), post.dataBytes()), response));
-            }
-            updateActive(active -> active && !streams.isEmpty());
-        } else if (event instanceof InternalEvent.Unresponsive) {
-            updateActive(active -> false);
-        } else if (event instanceof InternalEvent.Responsive) {
-            failedAttempt = null;
-            updateActive(active -> active || !streams.isEmpty());
+            update(() -> postFailed(post));
+        }
+    }
+
+    /**
+     * Handles a tick while streams are open.
+     *
+     * @param streamNanos how long all of them have been silent
+     * @param mayTimeOut false if this process was paused, so that the silence may not be the peer's
+     */
+    public void checkSilence(long streamNanos, boolean mayTimeOut) {
+        long nanos = Math.min(streamNanos, clock.nanoTime() - reachedNanos);
+        if (nanos < detector.reportNanos(dialect)) {
+            update(this::heard);
+        } else if (mayTimeOut) {
+            update(() -> silent(nanos));
+        }
+    }
+
+    /** Marks the peer as inactive for good. Call before closing its streams, whose loss is then not an outage. */
+    public void close() {
+        reports.close();
+        update(() -> apply(Signal.CLOSE));
+    }
+
+    private synchronized void streamOpened(PeerEvent.StreamOpened stream) {
+        failedAttempt = null;
+        boolean isDialed = dials(stream.direction());
+        if (isDialed) {
+            failedStreams.remove(stream.type());
+        }
+        // A stream that the peer dials and writes also opens if only the peer can connect.
+        if (isDialed || stream.direction() == Direction.OUTBOUND) {
+            // The peer may have restarted with a version that does not acknowledge link heartbeats.
+            hasStreamRoundTrips = false;
+            streams.add(stream);
+            reachedNanos = clock.nanoTime();
+            reached();
+        }
+    }
+
+    private synchronized void streamClosed(PeerEvent.StreamClosed stream) {
+        if (streams.remove(new PeerEvent.StreamOpened(stream.type(), stream.direction())) && streams.isEmpty()) {
+            apply(Signal.DISCONNECTED);
+        }
+        // Invalid content on an inbound stream is no outage.
+        boolean isDisconnect = stream.direction() == Direction.OUTBOUND
+                || (stream.cause() instanceof PeerException failure && !failure.isPermanent());
+        // The loss of a stream that the peer dialed may be detected long after the peer has recovered.
+        if (stream.end() == StreamEnd.LOST && isDisconnect && dials(stream.direction())) {
+            failedStreams.add(stream.type());
+            apply(Signal.FAILED);
+            log.streamLost(stream.cause());
+        }
+    }
+
+    private synchronized void dialFailed(PeerEvent.DialFailed dial) {
+        attemptFailed(dial.cause());
+        failedStreams.add(dial.type());
+        apply(Signal.FAILED);
+        log.dialFailed(dial.cause());
+    }
+
+    private synchronized void posted(InternalEvent.Posted post) {
+        if (post.envelope().message().getType() == MessageType.MsgSnap) {
+            shortage.recordAccepted(sizeOf(post.envelope(), post.dataBytes()));
+        }
+        reachedNanos = clock.nanoTime();
+        reached();
+    }
+
+    private synchronized void postFailed(InternalEvent.PostFailed post) {
+        // A snapshot also fails for local reasons, so its sender decides whether the peer was unreachable.
+        if (post.envelope().message().getType() != MessageType.MsgSnap) {
+            attemptFailed(post.cause());
+        } else {
+            Rejection.behind(post.cause())
+                    .filter(Rejection::isOutOfSpace)
+                    .ifPresent(response -> shortage.recordRejected(
+                            post.envelope().group(), sizeOf(post.envelope(), post.dataBytes()), response));
+        }
+        if (streams.isEmpty()) {
+            apply(Signal.DISCONNECTED);
+        }
+        if (!post.responded() && !state.isActive()) {
+            apply(Signal.FAILED);
+            log.postFailed(post.cause());
         }
     }
 
@@ -129,14 +209,67 @@ public final class PeerHealth implements InternalListener {
         return snapshot.message().getSerializedSize() + dataBytes;
     }
 
-    private void trackAttempts(PeerEvent event) {
-        if (event instanceof PeerEvent.DialFailed dial && !dial.canceled()) {
-            attemptFailed(dial.cause());
-        } else if (event instanceof PeerEvent.StreamOpened
-                // A probe proves nothing: a sidecar responds to it without a node.
-                || (event instanceof PeerEvent.RoundTrip trip && trip.lane() != Lane.PIPELINE)) {
-            failedAttempt = null;
+    private synchronized void heard() {
+        if (state == PeerState.SILENT || state == PeerState.UNRESPONSIVE) {
+            reached();
         }
+    }
+
+    private synchronized void silent(long nanos) {
+        if (apply(Signal.SILENCE)) {
+            reactions.add(reports::unreachable);
+        }
+        if (nanos >= detector.inactiveNanos(dialect) && apply(Signal.LONG_SILENCE)) {
+            log.silent(nanos);
+        }
+    }
+
+    @GuardedBy("this") private void reached() {
+        failedAttempt = null;
+        reports.reached();
+        if (!failedStreams.isEmpty()) {
+            apply(Signal.PARTLY_REACHED);
+        } else if (apply(Signal.REACHED)) {
+            log.reached();
+        }
+    }
+
+    /** Returns whether the state has changed. */
+    private synchronized boolean apply(Signal signal) {
+        PeerState previous = state;
+        state = previous.next(signal);
+        if (state.isActive() != previous.isActive()) {
+            var change = new PeerEvent.ActiveChanged(state.isActive());
+            activeSince = change.active() ? clock.now() : null;
+            reactions.add(() -> listeners.onEvent(change));
+        }
+        return state != previous;
+    }
+
+    /** Runs a change with the lock held, unless the peer is closed, and then the reactions to it without the lock. */
+    private void update(Runnable change) {
+        synchronized (this) {
+            if (state == PeerState.CLOSED) {
+                return;
+            }
+            change.run();
+            if (isReacting || reactions.isEmpty()) {
+                return;
+            }
+            isReacting = true;
+        }
+        for (Runnable reaction = nextReaction(); reaction != null; reaction = nextReaction()) {
+            reaction.run();
+        }
+    }
+
+    private synchronized @Nullable Runnable nextReaction() {
+        isReacting = !reactions.isEmpty();
+        return reactions.poll();
+    }
+
+    PeerState state() {
+        return state;
     }
 
     /** Records a failed attempt to reach the peer, unless the response shows that the peer is running. */
@@ -172,42 +305,8 @@ public final class PeerHealth implements InternalListener {
     }
 
     /** Returns whether this member dials the streams in a direction. */
-    boolean dials(Direction direction) {
-        return direction == dialed;
-    }
-
-    /** Returns false for a stream that the peer dials and writes, which also opens if only the peer can connect. */
-    boolean provesReachable(PeerEvent.StreamOpened stream) {
-        return stream.direction() == Direction.OUTBOUND || dials(stream.direction());
-    }
-
-    boolean isClosed() {
-        return closed;
-    }
-
-    /** @param next maps the current activity to the new one. Runs with the lock held */
-    private void updateActive(Predicate<Boolean> next) {
-        synchronized (this) {
-            boolean wasActive = activeSince != null;
-            boolean isActive = next.test(wasActive) && !closed;
-            if (isActive == wasActive) {
-                return;
-            }
-            activeSince = isActive ? clock.now() : null;
-            changes.add(new PeerEvent.ActiveChanged(isActive));
-            if (isEmitting) {
-                return;
-            }
-            isEmitting = true;
-        }
-        for (PeerEvent change = nextChange(); change != null; change = nextChange()) {
-            events.accept(change);
-        }
-    }
-
-    private synchronized @Nullable PeerEvent nextChange() {
-        isEmitting = !changes.isEmpty();
-        return changes.poll();
+    private boolean dials(Direction direction) {
+        return (direction == Direction.OUTBOUND) == (dialect == Dialect.PUSH);
     }
 
     /** Returns when the peer became active, or empty if it is inactive. */
@@ -219,6 +318,8 @@ public final class PeerHealth implements InternalListener {
     private void measured(Lane lane, long nanos) {
         if (lane != Lane.PIPELINE) {
             hasStreamRoundTrips = true;
+            // A probe proves nothing: a sidecar responds to it without a node.
+            failedAttempt = null;
         }
         if (lane == Lane.MESSAGE || !hasStreamRoundTrips) {
             detector.measured(nanos);
@@ -234,7 +335,8 @@ public final class PeerHealth implements InternalListener {
     public void probed(ProbeStatus status) {
         probe = status;
         if (status.healthy()) {
-            events.accept(new PeerEvent.RoundTrip(Lane.PIPELINE, status.roundTripNanos()));
+            measured(Lane.PIPELINE, status.roundTripNanos());
+            listeners.onEvent(new PeerEvent.RoundTrip(Lane.PIPELINE, status.roundTripNanos()));
         }
     }
 

@@ -15,10 +15,8 @@ import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerEvent.StreamEnd;
-import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /** Logs the events of one peer. Events that are part of an outage are summarized by {@link OutageLog}. Thread-safe. */
 public final class PeerLog implements InternalListener {
@@ -31,11 +29,11 @@ public final class PeerLog implements InternalListener {
     private final RateLimitedLogger messages;
     private final RateLimitedLogger brokenStreams;
 
-    public PeerLog(MemberId local, MemberId peer, PeerHealth health, Scheduler scheduler, Level outageLevel) {
+    public PeerLog(MemberId local, MemberId peer, PeerHealth health, OutageLog outage, Scheduler scheduler) {
         this.local = local;
         this.peer = peer;
         this.health = health;
-        this.outage = new OutageLog(peer, scheduler, outageLevel, Duration.ZERO);
+        this.outage = outage;
         this.messages = new RateLimitedLogger(LOG, scheduler::nanoTime, 1);
         this.brokenStreams = new RateLimitedLogger(LOG, scheduler::nanoTime, 4);
     }
@@ -53,7 +51,7 @@ public final class PeerLog implements InternalListener {
             // A real MsgHup never reaches Raft, so this is protobuf's substitute for an unknown type.
             Object type = failed.type() == MessageType.MsgHup ? "a message of an unknown type" : failed.type();
             messages.warn("Raft failed to process {} from peer {} ({} lane)", type, peer, lane, failed.cause());
-        } else if (!health.isClosed()) {
+        } else if (health.state() != PeerState.CLOSED) {
             onLinkEvent(event);
         }
     }
@@ -66,9 +64,6 @@ public final class PeerLog implements InternalListener {
             if (stream.direction() == Direction.INBOUND) {
                 outage.expectShutdown(false);
             }
-            if (health.dials(stream.direction())) {
-                outage.streamOpened(stream.type());
-            }
         } else if (event instanceof PeerEvent.StreamClosed stream) {
             closed(stream);
         } else if (event instanceof PeerEvent.DialFailed dial && !dial.canceled()) {
@@ -76,25 +71,13 @@ public final class PeerLog implements InternalListener {
                     "cannot dial the {} stream: {}",
                     dial.type().label(),
                     dial.cause().getMessage());
-            outage.dialFailed(dial.type(), dial.cause());
         }
     }
 
     @Override
     public void onEvent(InternalEvent event) {
-        if (health.isClosed()) {
-            return;
-        }
-        if (event instanceof InternalEvent.PostFailed post) {
-            String line = "failed to send POST request to peer " + peer + ": " + Failures.brief(post.cause());
-            LOG.debug("{}", line);
-            if (!post.responded() && health.activeSince().isEmpty()) {
-                outage.failed(line);
-            }
-        } else if (event instanceof InternalEvent.Unresponsive silent) {
-            outage.failed("peer " + peer + " has been silent for " + silent.silenceNanos() / 1_000_000 + " ms");
-        } else if (event instanceof InternalEvent.Posted || event instanceof InternalEvent.Responsive) {
-            outage.reached();
+        if (event instanceof InternalEvent.PostFailed post && health.state() != PeerState.CLOSED) {
+            LOG.debug("failed to send POST request to peer {}: {}", peer, Failures.brief(post.cause()));
         }
     }
 
@@ -106,7 +89,7 @@ public final class PeerLog implements InternalListener {
             default -> {
                 if (drop.direction() == Direction.INBOUND) {
                     warnRejected(drop);
-                } else if (outage.isOngoing()) {
+                } else if (health.state().isOutage()) {
                     outage.messageDropped();
                 } else {
                     warnDropped(drop);
@@ -147,12 +130,14 @@ public final class PeerLog implements InternalListener {
     private void closed(PeerEvent.StreamClosed stream) {
         Throwable cause = stream.cause();
         boolean isInbound = stream.direction() == Direction.INBOUND;
-        boolean isDisconnect = cause instanceof PeerException failure && !failure.isPermanent();
         String line = "closed the " + name(stream.type(), stream.direction()) + ": " + Failures.brief(cause);
         // Warn only about an error or invalid content. Other causes are routine, or part of an outage.
         if (isInbound && cause instanceof Error) {
             brokenStreams.warn("{}", line, cause);
-        } else if (isInbound && !isDisconnect && cause instanceof RaftTransportException e && !e.isPermanent()) {
+        } else if (isInbound
+                && !(cause instanceof PeerException)
+                && cause instanceof RaftTransportException e
+                && !e.isPermanent()) {
             brokenStreams.warn("{}", line);
         } else {
             LOG.debug("{}", line);
@@ -160,9 +145,6 @@ public final class PeerLog implements InternalListener {
 
         if (isInbound && stream.end() == StreamEnd.GRACEFUL) {
             outage.expectShutdown(true);
-        } else if (stream.end() == StreamEnd.LOST && health.dials(stream.direction()) && (!isInbound || isDisconnect)) {
-            // The loss of a stream that the peer dialed may be detected long after the peer has recovered.
-            outage.streamLost(stream.type(), cause);
         }
     }
 

@@ -1,9 +1,7 @@
 package dev.rafthttp.internal.health;
 
-import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
@@ -12,19 +10,14 @@ import dev.rafthttp.internal.concurrent.FatalErrors;
 import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.concurrent.LimitedExecutor;
 import dev.rafthttp.internal.concurrent.Scheduler;
-import dev.rafthttp.internal.events.InternalEvent;
-import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.node.ReportHandler;
-import dev.rafthttp.spi.PeerEvent;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -40,9 +33,6 @@ import org.slf4j.LoggerFactory;
  * <p>The removal of this member is reported only once, and its details are retained.
  */
 public final class RaftReports {
-    /** The minimum time between two reports that the same peer is unreachable. */
-    private static final long UNREACHABLE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
-
     /**
      * The maximum number of pending drop reports: one per 8 KiB of heap, up to 65,536. A limit is needed because a peer
      * can report drops for any number of groups.
@@ -85,17 +75,12 @@ public final class RaftReports {
         return new RaftReports(raft, serial, serial, clock);
     }
 
-    /** Returns the consumer of a peer's events. It emits what it concludes to {@code events}. */
-    public InternalListener forPeer(MemberId peer, PeerHealth health, InternalListener events) {
-        return new OfPeer(peer, health, events);
-    }
-
     /** Reports that a peer is unreachable, unless that report is already pending. */
     public void unreachable(MemberId peer) {
         unreachable(peer, DropReason.UNREACHABLE);
     }
 
-    private void unreachable(MemberId peer, DropReason cause) {
+    void unreachable(MemberId peer, DropReason cause) {
         if (waitingPeers.add(peer)) {
             reportSerially("peer " + peer + " is unreachable", () -> {
                 waitingPeers.remove(peer);
@@ -159,116 +144,6 @@ public final class RaftReports {
         } catch (Throwable e) {
             log.error("Raft callback failed while reporting that {}", description, e);
             FatalErrors.report(e);
-        }
-    }
-
-    /**
-     * Decides what to report about one peer. It is reported as unreachable at the start of an outage, and whenever
-     * messages are lost. Once it is closed, only the results of its snapshots are reported.
-     */
-    private final class OfPeer implements InternalListener {
-        private final MemberId peer;
-        private final PeerHealth health;
-        private final InternalListener events;
-        private volatile boolean inOutage;
-
-        /** The cause of the next report that the peer is unreachable. One report covers many drops. */
-        private final AtomicReference<DropReason> nextCause = new AtomicReference<>(DropReason.UNREACHABLE);
-
-        /** Whether a report is pending. Only the thread that sets this flag may access {@link #nextReportNanos}. */
-        private final AtomicBoolean pending = new AtomicBoolean();
-
-        private long nextReportNanos = clock.nanoTime();
-
-        OfPeer(MemberId peer, PeerHealth health, InternalListener events) {
-            this.peer = peer;
-            this.health = health;
-            this.events = events;
-        }
-
-        @Override
-        public void onEvent(PeerEvent event) {
-            if (event instanceof PeerEvent.Dropped drop && drop.direction() == Direction.OUTBOUND) {
-                if (drop.group() == Envelope.NO_GROUP) {
-                    nextCause.set(drop.reason());
-                }
-                lost(drop.lane(), drop.group(), drop.reason());
-            } else if (event instanceof PeerEvent.DialFailed dial) {
-                checkRemoved(dial.cause());
-                // A dial loses no message, so it is reported only if it starts an outage.
-                if (!dial.canceled() && !inOutage) {
-                    scheduleUnreachable();
-                }
-            } else if (event instanceof PeerEvent.StreamClosed stream && stream.isOutboundLoss()) {
-                scheduleUnreachable();
-            } else if (event instanceof PeerEvent.StreamOpened stream && health.provesReachable(stream)) {
-                inOutage = false;
-            } else if (event instanceof PeerEvent.Unreachable) {
-                unreachable(peer, nextCause.getAndSet(DropReason.UNREACHABLE));
-            }
-        }
-
-        @Override
-        public void onEvent(InternalEvent event) {
-            if (event instanceof InternalEvent.DroppedByPeer drop) {
-                lost(drop.group(), DropReason.BACKLOG_FULL);
-            } else if (event instanceof InternalEvent.Posted) {
-                inOutage = false;
-            } else if (event instanceof InternalEvent.PostFailed post) {
-                checkRemoved(post.cause());
-                if (post.inDoubt()) {
-                    lost(Lane.PIPELINE, post.envelope().group(), DropReason.UNREACHABLE);
-                }
-            } else if (event instanceof InternalEvent.Silent) {
-                scheduleUnreachable();
-            } else if (event instanceof InternalEvent.Responsive) {
-                inOutage = false;
-            } else if (event instanceof InternalEvent.SnapshotReported result) {
-                snapshot(
-                        result.snapshot(), result.failure().isEmpty() ? SnapshotStatus.FINISH : SnapshotStatus.FAILURE);
-            }
-        }
-
-        private void checkRemoved(Throwable cause) {
-            if (cause instanceof RemovedMemberException notice) {
-                removed(notice);
-            }
-        }
-
-        private void lost(Lane lane, long group, DropReason reason) {
-            // A group uses the pipeline lane only for snapshots, which have their own report.
-            if (group == Envelope.NO_GROUP || lane != Lane.PIPELINE) {
-                lost(group, reason);
-            }
-        }
-
-        /** Reports a loss to its group only, unless the cause affects all groups. */
-        private void lost(long group, DropReason reason) {
-            boolean affectsAll =
-                    group == Envelope.NO_GROUP || reason == DropReason.STREAM_LOST || reason == DropReason.UNREACHABLE;
-            if (reason != DropReason.CLOSED && !health.isClosed() && (affectsAll || !dropped(peer, group, reason))) {
-                scheduleUnreachable();
-            }
-        }
-
-        private void scheduleUnreachable() {
-            inOutage = true;
-            if (!health.isClosed() && !pending.get() && pending.compareAndSet(false, true)) {
-                long delay = nextReportNanos - clock.nanoTime();
-                if (delay > 0) {
-                    clock.schedule(this::emitUnreachable, delay);
-                } else {
-                    emitUnreachable();
-                }
-            }
-        }
-
-        private void emitUnreachable() {
-            nextReportNanos = clock.nanoTime() + UNREACHABLE_INTERVAL_NANOS;
-            pending.set(false);
-            if (!health.isClosed()) {
-                events.onEvent(new PeerEvent.Unreachable());
-            }
         }
     }
 }

@@ -4,15 +4,13 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
-import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.peer.context.PeerEnvironment;
-import dev.rafthttp.internal.peer.context.PeerEvents;
 import dev.rafthttp.internal.peer.receive.InboundLane;
 import dev.rafthttp.internal.peer.send.StreamWriter;
 
 /**
- * The periodic timer of a peer. It drives the link heartbeats, acknowledgements and timeouts of the peer's streams. If
- * all streams are silent, it reports the peer as unreachable well before the streams time out.
+ * The periodic timer of a peer. It drives the link heartbeats, acknowledgements and timeouts of the peer's streams. It
+ * also measures how long all streams have been silent, which reveals a dead peer well before they time out.
  *
  * <p>The peer's mailbox owns the state, except where noted.
  */
@@ -25,13 +23,6 @@ final class Watchdog {
 
     private static final long NO_STREAM = Long.MAX_VALUE;
 
-    private enum State {
-        RESPONSIVE,
-        /** The peer has been reported to Raft as unreachable, but its status still shows it as active. */
-        SUSPECT,
-        UNRESPONSIVE
-    }
-
     private final PeerEnvironment environment;
     private final Peer peer;
     private final PeerStreams streams;
@@ -40,7 +31,6 @@ final class Watchdog {
     private final long readTimeoutNanos;
 
     private Cancellable timer = Cancellable.NONE;
-    private State state = State.RESPONSIVE;
 
     // Owned by the timer thread.
     private long lastTickNanos;
@@ -82,7 +72,10 @@ final class Watchdog {
 
         streams.writer(StreamType.MESSAGE).tick(now, mayTimeOut, isPeerSending);
         mailbox.execute(() -> {
-            checkSilence(peer.dialect() == Dialect.PUSH ? ackSilenceNanos(now) : inboundSilence, mayTimeOut);
+            long silence = peer.dialect() == Dialect.PUSH ? ackSilenceNanos(now) : inboundSilence;
+            if (silence != NO_STREAM) {
+                peer.health().checkSilence(silence, mayTimeOut);
+            }
             msgApp.tick(now, mayTimeOut);
             message.tick(now, mayTimeOut);
         });
@@ -94,34 +87,5 @@ final class Watchdog {
         StreamWriter msgApp = streams.writer(StreamType.MSGAPP);
         long message = streams.writer(StreamType.MESSAGE).silenceNanos(now);
         return message == NO_STREAM ? msgApp.unusualSilenceNanos(now) : Math.min(message, msgApp.silenceNanos(now));
-    }
-
-    private void checkSilence(long silenceNanos, boolean mayTimeOut) {
-        mailbox.assertCurrent();
-        if (silenceNanos == NO_STREAM) {
-            // The peer was already reported as unreachable when its streams closed.
-            return;
-        }
-        PeerEvents events = peer.events();
-        long suspectNanos = events.health().detector().reportNanos(peer.dialect());
-        if (silenceNanos < suspectNanos) {
-            if (state != State.RESPONSIVE) {
-                state = State.RESPONSIVE;
-                events.emit(new InternalEvent.Responsive());
-            }
-            return;
-        }
-        if (mayTimeOut && state == State.RESPONSIVE) {
-            state = State.SUSPECT;
-            events.emit(new InternalEvent.Silent());
-        }
-        // In etcd's dialect, the peer is reported as unreachable after one missed link heartbeat, but is marked
-        // inactive only after the second.
-        long unresponsiveNanos =
-                peer.dialect() == Dialect.PUSH ? suspectNanos : Math.min(2 * suspectNanos, readTimeoutNanos / 10 * 9);
-        if (mayTimeOut && state == State.SUSPECT && silenceNanos >= unresponsiveNanos) {
-            state = State.UNRESPONSIVE;
-            events.emit(new InternalEvent.Unresponsive(silenceNanos));
-        }
     }
 }

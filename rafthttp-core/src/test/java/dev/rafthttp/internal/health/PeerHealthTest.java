@@ -77,6 +77,38 @@ class PeerHealthTest {
     }
 
     @Test
+    void shouldBeInactiveWhileStreamsAreSilent() {
+        attach();
+        clock.advance(Duration.ofSeconds(3));
+
+        events.health().checkSilence(Duration.ofSeconds(3).toNanos(), false);
+        assertThat(events.health().activeSince()).isPresent();
+
+        events.health().checkSilence(Duration.ofSeconds(3).toNanos(), true);
+        events.health().checkSilence(Duration.ofSeconds(3).toNanos(), true);
+        clock.advance(Duration.ofSeconds(3));
+        assertThat(events.health().activeSince()).isEmpty();
+        assertThat(metrics.count("unreachable")).isEqualTo(1);
+
+        events.health().checkSilence(0, true);
+        assertThat(events.health().activeSince()).contains(clock.now());
+    }
+
+    @Test
+    void shouldCountSilenceFromLastSuccessfulPost() {
+        attach();
+        clock.advance(Duration.ofSeconds(3));
+        events.emit(new InternalEvent.Posted(message, 0));
+
+        events.health().checkSilence(Duration.ofSeconds(3).toNanos(), true);
+        assertThat(events.health().activeSince()).isPresent();
+
+        clock.advance(Duration.ofSeconds(3));
+        events.health().checkSilence(Duration.ofSeconds(6).toNanos(), true);
+        assertThat(events.health().activeSince()).isEmpty();
+    }
+
+    @Test
     void shouldResetActivationTimeAfterFailedPost() {
         events.emit(new InternalEvent.Posted(message, 0));
         PendingEvents pending = new PendingEvents(events);

@@ -29,6 +29,10 @@ class UnreachableReportsTest {
         events.dropped(Lane.MESSAGE, new QueuedMessage(Envelope.of(TestMessages.heartbeat(1))), DropReason.STREAM_LOST);
     }
 
+    private void recover() {
+        events.emit(new InternalEvent.Posted(Envelope.of(TestMessages.heartbeat(1)), 0));
+    }
+
     private void failDial() {
         events.emit(new PeerEvent.DialFailed(StreamType.MESSAGE, PeerException.unreachable("refused"), false));
     }
@@ -102,7 +106,7 @@ class UnreachableReportsTest {
     @Test
     void shouldReportImmediatelyWhenNewOutageBeginsAfterInterval() {
         loseMessage();
-        events.emit(new InternalEvent.Responsive());
+        recover();
         advance(Duration.ofSeconds(1));
 
         loseMessage();
@@ -114,7 +118,7 @@ class UnreachableReportsTest {
     void shouldDeferReportWhenNewOutageBeginsWithinInterval() {
         loseMessage();
         advance(Duration.ofMillis(300));
-        events.emit(new InternalEvent.Responsive());
+        recover();
         loseMessage();
         loseMessage();
         assertReports(1);
@@ -129,7 +133,7 @@ class UnreachableReportsTest {
     @Test
     void shouldCancelDeferredReportWhenClosed() {
         loseMessage();
-        events.emit(new InternalEvent.Responsive());
+        recover();
         loseMessage();
 
         events.health().close();
@@ -142,7 +146,7 @@ class UnreachableReportsTest {
     void shouldReportOncePerSecondWhenLinkFlaps() {
         for (int i = 0; i < 2500; i++) {
             loseMessage();
-            events.emit(new InternalEvent.Responsive());
+            recover();
             advance(Duration.ofMillis(1));
         }
 
@@ -174,7 +178,7 @@ class UnreachableReportsTest {
     @Test
     void shouldReportAgainWhenDialFailsAfterRecovery() {
         failDial();
-        events.emit(new InternalEvent.Responsive());
+        recover();
         advance(Duration.ofSeconds(1));
 
         failDial();

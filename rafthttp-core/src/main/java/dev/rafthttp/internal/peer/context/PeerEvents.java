@@ -11,8 +11,10 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.events.Listeners;
+import dev.rafthttp.internal.health.OutageLog;
 import dev.rafthttp.internal.health.PeerHealth;
 import dev.rafthttp.internal.health.PeerLog;
+import dev.rafthttp.internal.health.PeerReports;
 import dev.rafthttp.internal.health.RaftReports;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.queue.SnapshotResult;
@@ -21,14 +23,15 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import org.slf4j.event.Level;
 
 /**
  * Passes each event of one peer to its consumers, in this order: {@link PeerStats}, {@link PeerHealth}, {@link
- * PeerLog}, the listeners and {@link RaftReports}. The class that detects an event emits it once, and each consumer
- * decides what it means. A consumer's conclusion, such as that the peer is inactive, is another event.
+ * PeerLog}, the listeners and {@link PeerReports}. The class that detects an event emits it once, and each consumer
+ * decides what it means. A consumer's conclusion, such as that the peer is inactive, goes only to the listeners.
  *
  * <p>Emit an event only after the state change that it announces. {@link PendingEvents} defers events until then.
  *
@@ -44,19 +47,6 @@ public final class PeerEvents {
     /** The consumers that do not contribute to the status. */
     private final List<InternalListener> observers;
 
-    /** Lets the consumers emit events. */
-    private final InternalListener emitter = new InternalListener() {
-        @Override
-        public void onEvent(PeerEvent event) {
-            emit(event);
-        }
-
-        @Override
-        public void onEvent(InternalEvent event) {
-            emit(event);
-        }
-    };
-
     /**
      * @param dialect determines which member dials the peer's streams
      * @param outageLevel WARN, or DEBUG if the application logs outages itself
@@ -69,14 +59,14 @@ public final class PeerEvents {
             RaftReports reports,
             Scheduler scheduler,
             Level outageLevel) {
-        Direction dialed = dialect == Dialect.PUSH ? Direction.OUTBOUND : Direction.INBOUND;
         this.local = config.memberId();
         this.peer = peer;
-        this.stats = new PeerStats(scheduler, emitter);
-        this.health = new PeerHealth(config, dialed, scheduler, stats::received, this::emit);
-        PeerLog log = new PeerLog(local, peer, health, scheduler, outageLevel);
         this.listeners = listeners.forPeer(peer);
-        this.observers = List.of(log, this.listeners, reports.forPeer(peer, health, emitter));
+        this.stats = new PeerStats(scheduler, this.listeners);
+        OutageLog outages = new OutageLog(peer, scheduler, outageLevel, Duration.ZERO);
+        PeerReports toRaft = new PeerReports(peer, reports, this.listeners, scheduler);
+        this.health = new PeerHealth(config, dialect, scheduler, stats::received, outages, toRaft, this.listeners);
+        this.observers = List.of(new PeerLog(local, peer, health, outages, scheduler), this.listeners, toRaft);
     }
 
     public void emit(PeerEvent event) {
