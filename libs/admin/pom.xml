@@ -105,6 +105,8 @@
         <configuration>
           <!-- The module exports no API, so there is nothing to document on the module path. -->
           <legacyMode>true</legacyMode>
+          <!-- Start below module-info.java, which javadoc would otherwise find and try to resolve. -->
+          <sourcepath>${project.build.sourceDirectory}/dev</sourcepath>
         </configuration>
       </plugin>
       <plugin>
