@@ -113,10 +113,9 @@ final class ReplayingProxy {
     }
 
     private static Runnable error(Exchange exchange, int status, Map<String, List<String>> headers, String body) {
-        return () -> exchange.inDoubt.accept(
-                new PeerException(
-                        FailureReason.REJECTED,
-                        body,
-                        new RejectedException(Rejection.parse(new ClusterId(1), status, headers, body))));
+        return () -> exchange.inDoubt.accept(new PeerException(
+                FailureReason.REJECTED,
+                body,
+                new RejectedException(Rejection.parse(new ClusterId(1), status, headers, body))));
     }
 }
