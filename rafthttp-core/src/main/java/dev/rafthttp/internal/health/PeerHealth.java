@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  * which the status, the log and the reports react. As in etcd's {@code peerStatus}, a peer is active while a stream is
  * attached. Without a stream, the outcome of the last post decides.
  *
- * <p>Thread-safe. The listeners learn of transitions in order and outside the lock. If another thread is already
- * telling them of one, that thread also tells them of the next.
+ * <p>Thread-safe. The listeners and the log learn of transitions in order and outside the lock, because they may block.
+ * If another thread is already telling them of one, that thread also tells them of the next.
  */
 public final class PeerHealth implements InternalListener {
     /** How long a failed attempt counts as evidence of an outage. A peer that is down is dialed more often. */
@@ -167,7 +167,7 @@ public final class PeerHealth implements InternalListener {
         if (stream.end() == StreamEnd.LOST && isDisconnect && dials(stream.direction())) {
             failedStreams.add(stream.type());
             apply(Signal.FAILED);
-            log.streamLost(stream.cause());
+            reactions.add(() -> log.streamLost(stream.cause()));
         }
     }
 
@@ -175,7 +175,7 @@ public final class PeerHealth implements InternalListener {
         attemptFailed(dial.cause());
         failedStreams.add(dial.type());
         apply(Signal.FAILED);
-        log.dialFailed(dial.cause());
+        reactions.add(() -> log.dialFailed(dial.cause()));
     }
 
     private synchronized void posted(InternalEvent.Posted post) {
@@ -201,7 +201,7 @@ public final class PeerHealth implements InternalListener {
         }
         if (!post.responded() && !state.isActive()) {
             apply(Signal.FAILED);
-            log.postFailed(post.cause());
+            reactions.add(() -> log.postFailed(post.cause()));
         }
     }
 
@@ -220,7 +220,7 @@ public final class PeerHealth implements InternalListener {
             reactions.add(reports::unreachable);
         }
         if (nanos >= detector.inactiveNanos(dialect) && apply(Signal.LONG_SILENCE)) {
-            log.silent(nanos);
+            reactions.add(() -> log.silent(nanos));
         }
     }
 
@@ -230,7 +230,7 @@ public final class PeerHealth implements InternalListener {
         if (!failedStreams.isEmpty()) {
             apply(Signal.PARTLY_REACHED);
         } else if (apply(Signal.REACHED)) {
-            log.reached();
+            reactions.add(log::reached);
         }
     }
 

@@ -2,6 +2,9 @@ package dev.rafthttp.internal.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.StreamType;
@@ -21,14 +24,17 @@ import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerEvent.StreamEnd;
+import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 
 class PeerHealthTest {
     private final VirtualScheduler clock = new VirtualScheduler();
@@ -208,6 +214,40 @@ class PeerHealthTest {
 
         attach();
         assertThat(events.health().isKnownAlive()).isTrue();
+    }
+
+    /** The status, snapshots and the peer's mailbox need the lock, and an appender may block. */
+    @Test
+    void shouldLogWithoutHoldingLock() {
+        List<Boolean> heldLock = new ArrayList<>();
+        var appender = new AppenderBase<ILoggingEvent>() {
+            @Override
+            protected void append(ILoggingEvent line) {
+                heldLock.add(Thread.holdsLock(events.health()));
+            }
+        };
+        appender.start();
+        Logger logger = (Logger) LoggerFactory.getLogger(OutageLog.class);
+        logger.addAppender(appender);
+        try (LogLines log = LogLines.of(OutageLog.class)) {
+            PendingEvents pending = new PendingEvents(events);
+            pending.postFailed(message, 0, false, new IOException("refused"));
+            pending.emit();
+            attach();
+
+            clock.advance(Duration.ofSeconds(3));
+            events.health().checkSilence(Duration.ofSeconds(3).toNanos(), true);
+            events.health().checkSilence(0, true);
+
+            detach();
+            var wrongMember = new PeerException(FailureReason.WRONG_MEMBER, "other cluster");
+            events.emit(new PeerEvent.DialFailed(StreamType.MESSAGE, wrongMember, false));
+
+            assertThat(log.warnings()).hasSize(3);
+            assertThat(heldLock).hasSize(5).containsOnly(false);
+        } finally {
+            logger.detachAppender(appender);
+        }
     }
 
     @Test
