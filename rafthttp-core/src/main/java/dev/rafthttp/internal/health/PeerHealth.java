@@ -74,6 +74,9 @@ public final class PeerHealth implements InternalListener {
 
     @GuardedBy("this") private @Nullable Instant activeSince;
 
+    /** Whether the log has been told that the peer is connected, and of no failure since. */
+    @GuardedBy("this") private boolean isLoggedAsConnected;
+
     /** @param received the number of messages that had arrived by then */
     private record FailedAttempt(long nanos, long received, String error) {}
 
@@ -128,7 +131,7 @@ public final class PeerHealth implements InternalListener {
     public void checkSilence(long streamNanos, boolean mayTimeOut) {
         long nanos = Math.min(streamNanos, clock.nanoTime() - reachedNanos);
         if (nanos < detector.reportNanos(dialect)) {
-            update(this::heard);
+            update(() -> heard(streamNanos < detector.reportNanos(dialect)));
         } else if (mayTimeOut) {
             update(() -> silent(nanos));
         }
@@ -154,6 +157,9 @@ public final class PeerHealth implements InternalListener {
             reachedNanos = clock.nanoTime();
             reached();
         }
+        if (isDialed) {
+            logConnected();
+        }
     }
 
     private synchronized void streamClosed(PeerEvent.StreamClosed stream) {
@@ -167,7 +173,7 @@ public final class PeerHealth implements InternalListener {
         if (stream.end() == StreamEnd.LOST && isDisconnect && dials(stream.direction())) {
             failedStreams.add(stream.type());
             apply(Signal.FAILED);
-            reactions.add(() -> log.streamLost(stream.cause()));
+            logFailure(() -> log.streamLost(stream.cause()));
         }
     }
 
@@ -175,7 +181,7 @@ public final class PeerHealth implements InternalListener {
         attemptFailed(dial.cause());
         failedStreams.add(dial.type());
         apply(Signal.FAILED);
-        reactions.add(() -> log.dialFailed(dial.cause()));
+        logFailure(() -> log.dialFailed(dial.cause()));
     }
 
     private synchronized void posted(InternalEvent.Posted post) {
@@ -184,6 +190,7 @@ public final class PeerHealth implements InternalListener {
         }
         reachedNanos = clock.nanoTime();
         reached();
+        logConnected();
     }
 
     private synchronized void postFailed(InternalEvent.PostFailed post) {
@@ -201,7 +208,7 @@ public final class PeerHealth implements InternalListener {
         }
         if (!post.responded() && !state.isActive()) {
             apply(Signal.FAILED);
-            reactions.add(() -> log.postFailed(post.cause()));
+            logFailure(() -> log.postFailed(post.cause()));
         }
     }
 
@@ -209,9 +216,12 @@ public final class PeerHealth implements InternalListener {
         return snapshot.message().getSerializedSize() + dataBytes;
     }
 
-    private synchronized void heard() {
+    private synchronized void heard(boolean isOnDialedStream) {
         if (state == PeerState.SILENT || state == PeerState.UNRESPONSIVE) {
             reached();
+        }
+        if (isOnDialedStream) {
+            logConnected();
         }
     }
 
@@ -220,18 +230,27 @@ public final class PeerHealth implements InternalListener {
             reactions.add(reports::unreachable);
         }
         if (nanos >= detector.inactiveNanos(dialect) && apply(Signal.LONG_SILENCE)) {
-            reactions.add(() -> log.silent(nanos));
+            logFailure(() -> log.silent(nanos));
         }
     }
 
     @GuardedBy("this") private void reached() {
         failedAttempt = null;
         reports.reached();
-        if (!failedStreams.isEmpty()) {
-            apply(Signal.PARTLY_REACHED);
-        } else if (apply(Signal.REACHED)) {
+        apply(failedStreams.isEmpty() ? Signal.REACHED : Signal.PARTLY_REACHED);
+    }
+
+    /** Ends an outage in the log. A stream that the peer has dialed does not, because this member's dials may fail. */
+    @GuardedBy("this") private void logConnected() {
+        if (state == PeerState.UP && !isLoggedAsConnected) {
+            isLoggedAsConnected = true;
             reactions.add(log::reached);
         }
+    }
+
+    @GuardedBy("this") private void logFailure(Runnable line) {
+        isLoggedAsConnected = false;
+        reactions.add(line);
     }
 
     /** Returns whether the state has changed. */

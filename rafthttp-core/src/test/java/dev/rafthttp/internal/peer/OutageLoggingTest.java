@@ -3,6 +3,8 @@ package dev.rafthttp.internal.peer;
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Dialect;
+import dev.rafthttp.Direction;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedSink;
@@ -10,6 +12,7 @@ import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.peer.send.OutboundStream;
+import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.testkit.LogLines;
 import java.time.Duration;
 import java.util.List;
@@ -78,6 +81,34 @@ class OutageLoggingTest {
 
         harness.attach(StreamType.MSGAPP, new ScriptedSink());
         assertThat(log.texts()).hasSize(2);
+    }
+
+    @Test
+    void shouldLogConnectionInEtcdDialectOnlyForOwnDial() {
+        Peer peer = new PeerHarness(config -> config, Dialect.ETCD, false).peer;
+
+        peer.events().emit(new PeerEvent.StreamOpened(StreamType.MESSAGE, Direction.OUTBOUND));
+        assertThat(peer.activeSince()).isPresent();
+        assertThat(log.texts()).isEmpty();
+
+        peer.events().emit(new PeerEvent.StreamOpened(StreamType.MESSAGE, Direction.INBOUND));
+        assertThat(log.texts()).containsExactly("connected to peer 2");
+    }
+
+    @Test
+    void shouldLogEndOfSilenceInEtcdDialectOnlyWhenOwnStreamIsHeard() {
+        PeerHarness etcd = new PeerHarness(config -> config, Dialect.ETCD, false);
+        Duration silence = Duration.ofMinutes(1);
+        etcd.peer.events().emit(new PeerEvent.StreamOpened(StreamType.MESSAGE, Direction.INBOUND));
+        etcd.fixture.scheduler.advance(silence);
+        etcd.peer.health().checkSilence(silence.toNanos(), true);
+
+        etcd.peer.events().emit(new PeerEvent.StreamOpened(StreamType.MESSAGE, Direction.OUTBOUND));
+        etcd.peer.health().checkSilence(silence.toNanos(), true);
+        assertThat(log.texts()).containsExactly("connected to peer 2", "peer 2 has been silent for 60000 ms");
+
+        etcd.peer.health().checkSilence(0, true);
+        assertThat(log.texts()).hasSize(3).last().asString().startsWith("connected to peer 2 after");
     }
 
     @Test
