@@ -109,7 +109,7 @@ final class HttpBatches implements BatchSender.Transport {
                         groups.writeBytes(BufferUtil.toArray(content));
                     } else {
                         response.abort(new PeerException(
-                                FailureReason.INVALID_RESPONSE,
+                                FailureReason.REJECTED,
                                 "acknowledgement lists more than " + Acknowledgement.MAX_DROPPED_GROUPS + " groups"));
                     }
                 }));
@@ -182,7 +182,7 @@ final class HttpBatches implements BatchSender.Transport {
                     response.getStatus() != HttpStatus.ACCEPTED_202));
         } else {
             outcome.rejected(new PeerException(
-                    FailureReason.INVALID_RESPONSE,
+                    FailureReason.REJECTED,
                     "invalid " + Protocol.ACK + " header " + LogText.quoted(header) + " from peer " + peer.id() + " at "
                             + url + ": expected three numbers"));
         }

@@ -176,7 +176,7 @@ final class HttpSnapshots implements SnapshotClient {
             outcome.failed(
                     0,
                     new PeerException(
-                            FailureReason.INVALID_RESPONSE,
+                            FailureReason.REJECTED,
                             "invalid upload response from peer " + peerId + " at " + url + ": " + e.getMessage(),
                             e));
         }

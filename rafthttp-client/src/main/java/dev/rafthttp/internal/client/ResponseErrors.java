@@ -152,7 +152,7 @@ final class ResponseErrors {
         if (response.getVersion() == null) {
             // Jetty makes up the status 400 for bytes that are not a status line, such as a TLS alert.
             return new PeerException(
-                    FailureReason.INVALID_RESPONSE,
+                    FailureReason.REJECTED,
                     "peer " + peer + " at " + url + " did not respond with HTTP"
                             + (HttpScheme.HTTP.is(url.getScheme()) ? USE_HTTPS : ""));
         }

@@ -22,8 +22,8 @@ final class ResponseText {
         text.writeBytes(kept);
         if (content.hasRemaining()) {
             content.position(content.limit());
-            request.abort(new PeerException(
-                    FailureReason.INVALID_RESPONSE, "response body exceeds " + LogText.size(MAX_BYTES)));
+            request.abort(
+                    new PeerException(FailureReason.REJECTED, "response body exceeds " + LogText.size(MAX_BYTES)));
         }
     }
 

@@ -4,10 +4,8 @@ package dev.rafthttp.internal.error;
 public enum FailureReason {
     /** The connection failed or timed out, or the peer closed it. */
     UNREACHABLE,
-    /** The peer or a proxy responded with an error that may be temporary. */
+    /** The peer or a proxy responded with an error that may be temporary, or with malformed content. */
     REJECTED,
-    /** The peer's response or acknowledgement is malformed. */
-    INVALID_RESPONSE,
     /** This member ended the exchange, because it was replaced or is no longer needed. */
     CANCELED,
     /** This member could not send, because of its own limits, settings or data. */

@@ -37,7 +37,7 @@ public record Acknowledgement(long delivered, long rejected, long linkHeartbeats
     public static List<Long> decodeGroups(ByteBuffer in) {
         if (in.remaining() % Long.BYTES != 0) {
             throw new PeerException(
-                    FailureReason.INVALID_RESPONSE,
+                    FailureReason.REJECTED,
                     "invalid acknowledgement: group list length (" + in.remaining() + " bytes) is not a multiple of 8");
         }
         int count = checkedCount(in.remaining() / Long.BYTES);
@@ -52,7 +52,7 @@ public record Acknowledgement(long delivered, long rejected, long linkHeartbeats
     public static int checkedCount(int groups) {
         if (groups < 0 || groups > MAX_DROPPED_GROUPS) {
             throw new PeerException(
-                    FailureReason.INVALID_RESPONSE,
+                    FailureReason.REJECTED,
                     "invalid acknowledgement: group count " + Integer.toUnsignedString(groups)
                             + " exceeds the limit of " + MAX_DROPPED_GROUPS);
         }

@@ -19,6 +19,7 @@ import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.protocol.Extensions;
@@ -27,11 +28,13 @@ import dev.rafthttp.internal.snapshot.SnapshotLimits;
 import dev.rafthttp.internal.snapshot.send.SnapshotDelivery;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerEvent;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the Raft callbacks and metrics that result from snapshot transfers. */
@@ -102,7 +105,37 @@ class PeerSnapshotTest {
         grouped.peer.close();
         grouped.settle();
 
+        assertThat(failureOf(result)).matches(FailureReason.CANCELED::matches);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "STREAM_LOST, UNREACHABLE",
+        "UNREACHABLE, UNREACHABLE",
+        "CLOSED, CANCELED",
+        "QUEUE_FULL, CANNOT_SEND",
+        "GROUPS_UNSUPPORTED, CANNOT_SEND"
+    })
+    void shouldFailDroppedSnapshotWithItsReason(DropReason drop, FailureReason expected) {
+        assertThat(failureOfDrop(drop)).matches(expected::matches).hasMessage(drop.label());
+    }
+
+    @Test
+    void shouldFailDroppedSnapshotWithExceptionOfItsLimit() {
+        assertThat(failureOfDrop(DropReason.TOO_LARGE)).isInstanceOf(FrameTooLargeException.class);
+        assertThat(failureOfDrop(DropReason.MEMORY_LIMIT)).isInstanceOf(MemoryLimitException.class);
+    }
+
+    private Throwable failureOfDrop(DropReason reason) {
+        SnapshotResult result = new SnapshotResult(progress -> {}, new CompletableFuture<>());
+        var drop = new PeerEvent.Dropped(Direction.OUTBOUND, Lane.PIPELINE, Envelope.of(SNAPSHOT), reason, "");
+        harness.peer.events().dropped(drop, result);
+        return failureOf(result);
+    }
+
+    private static Throwable failureOf(SnapshotResult result) {
         assertThat(result.outcome()).isCompletedExceptionally();
+        return result.outcome().handle((done, failure) -> failure).join();
     }
 
     @Test

@@ -5,7 +5,9 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
@@ -54,15 +56,24 @@ public final class PendingEvents {
     public void dropped(PeerEvent.Dropped drop, SnapshotResult result) {
         add(drop);
         if (drop.type() == MessageType.MsgSnap) {
-            snapshotEnded(drop.envelope(), result, Optional.of(drop.error()));
+            snapshotEnded(drop.envelope(), result, Optional.of(failureOf(drop)));
         }
     }
 
+    private static RaftTransportException failureOf(PeerEvent.Dropped drop) {
+        return switch (drop.reason()) {
+            case STREAM_LOST, UNREACHABLE -> PeerException.unreachable(drop.error());
+            case CLOSED -> PeerException.canceled(drop.error());
+            case TOO_LARGE -> new FrameTooLargeException(drop.error());
+            case MEMORY_LIMIT -> new MemoryLimitException(drop.error());
+            default -> new PeerException(FailureReason.CANNOT_SEND, drop.error());
+        };
+    }
+
     /** Adds the report of a snapshot. Its result is completed once the events have been emitted. */
-    public void snapshotEnded(Envelope snapshot, SnapshotResult result, Optional<String> failure) {
-        reportIfSnapshot(snapshot, failure);
-        completions.add(
-                () -> result.complete(failure.map(PeerException::unreachable).orElse(null)));
+    public void snapshotEnded(Envelope snapshot, SnapshotResult result, Optional<RaftTransportException> failure) {
+        reportIfSnapshot(snapshot, failure.map(Throwable::getMessage));
+        completions.add(() -> result.complete(failure.orElse(null)));
     }
 
     private void reportIfSnapshot(Envelope envelope, Optional<String> failure) {

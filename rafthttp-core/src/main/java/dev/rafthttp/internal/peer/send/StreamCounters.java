@@ -77,7 +77,7 @@ final class StreamCounters {
         long total = ack.delivered();
         if (total < delivered || total > sent) {
             throw new PeerException(
-                    FailureReason.INVALID_RESPONSE,
+                    FailureReason.REJECTED,
                     "invalid acknowledgement: delivered message count " + Long.toUnsignedString(total)
                             + " is out of range (" + sent + " sent, " + delivered + " already acknowledged)");
         }
@@ -86,7 +86,7 @@ final class StreamCounters {
                 || ack.linkHeartbeats() < heartbeatsAcked
                 || ack.linkHeartbeats() > heartbeatsSent) {
             throw new PeerException(
-                    FailureReason.INVALID_RESPONSE,
+                    FailureReason.REJECTED,
                     "invalid acknowledgement " + ack + ": counts are out of range ("
                             + LogText.count(sent, "message") + " and " + LogText.count(heartbeatsSent, "link heartbeat")
                             + " sent)");

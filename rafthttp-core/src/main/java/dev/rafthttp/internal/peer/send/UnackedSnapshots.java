@@ -1,6 +1,10 @@
 package dev.rafthttp.internal.peer.send;
 
 import dev.rafthttp.Envelope;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.peer.context.PendingEvents;
 import dev.rafthttp.internal.queue.SnapshotResult;
@@ -41,8 +45,10 @@ final class UnackedSnapshots {
      * messages were rejected, so if there are new rejections, all of these snapshots are reported as failed.
      */
     void reportUpTo(long number, boolean hasRejections) {
-        Optional<String> failure =
-                hasRejections ? Optional.of("the peer rejected one or more messages on the stream") : Optional.empty();
+        Optional<RaftTransportException> failure = hasRejections
+                ? Optional.of(new PeerException(
+                        FailureReason.REJECTED, "the peer rejected one or more messages on the stream"))
+                : Optional.empty();
         while (!oldestFirst.isEmpty() && oldestFirst.element().number <= number) {
             Unacked acknowledged = oldestFirst.remove();
             pending.snapshotEnded(acknowledged.envelope, acknowledged.result, failure);
@@ -51,8 +57,17 @@ final class UnackedSnapshots {
 
     /** Reports the remaining snapshots as failed, because the stream has ended. */
     void reportLost(Throwable cause) {
-        oldestFirst.forEach(
-                lost -> pending.snapshotEnded(lost.envelope, lost.result, Optional.of(Failures.brief(cause))));
+        oldestFirst.forEach(lost -> pending.snapshotEnded(lost.envelope, lost.result, Optional.of(failureOf(cause))));
+    }
+
+    private static RaftTransportException failureOf(Throwable streamEnd) {
+        String error = Failures.brief(streamEnd);
+        if (streamEnd instanceof MemoryLimitException) {
+            return new MemoryLimitException(error);
+        }
+        return FailureReason.CANCELED.matches(streamEnd)
+                ? PeerException.canceled(error)
+                : PeerException.unreachable(error);
     }
 
     /**
