@@ -19,23 +19,23 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs one node's tasks in order, on any thread of a shared pool, and warns if one blocks. Thread-safe.
  *
- * <p>The thread that increments {@link #pending} from zero submits a turn. Each task happens-before the next, because
+ * <p>The thread that increments {@link #pending} from zero submits a run. Each task happens-before the next, because
  * its thread updates that counter afterward. Unlike the events of the transport's mailboxes, a task may block.
  */
 final class NodeExecutor implements RaftNodeExecutor {
     private static final Logger LOG = LoggerFactory.getLogger(NodeExecutor.class);
 
     /** The time after which a busy node yields its thread. It bounds the delay that the node causes for the others. */
-    private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final long RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicInteger pending = new AtomicInteger();
-    private final Runnable turn = this::runTurn;
+    private final Runnable run = this::runTasks;
     private final Executor pool;
     private final ScheduledExecutorService timer;
-    private volatile @Nullable Turn current;
+    private volatile @Nullable Run current;
 
-    private record Turn(Thread thread, long startNanos) {}
+    private record Run(Thread thread, long startNanos) {}
 
     /** @param pool may reject tasks only once the node has terminated */
     NodeExecutor(Executor pool, ScheduledExecutorService timer) {
@@ -46,8 +46,8 @@ final class NodeExecutor implements RaftNodeExecutor {
     @Override
     public void execute(Runnable task) {
         tasks.add(task);
-        if (pending.getAndIncrement() == 0 && !submitTurn()) {
-            runTurn();
+        if (pending.getAndIncrement() == 0 && !submitRun()) {
+            runTasks();
         }
     }
 
@@ -63,26 +63,25 @@ final class NodeExecutor implements RaftNodeExecutor {
     }
 
     /** Returns false if the pool has shut down. The remaining tasks must still run, because they complete futures. */
-    private boolean submitTurn() {
+    private boolean submitRun() {
         try {
-            pool.execute(turn);
+            pool.execute(run);
             return true;
         } catch (RejectedExecutionException shutDown) {
             return false;
         }
     }
 
-    private void runTurn() {
-        Turn started = new Turn(Thread.currentThread(), System.nanoTime());
+    private void runTasks() {
+        Run started = new Run(Thread.currentThread(), System.nanoTime());
         do {
             current = started;
-            run(tasks.remove());
+            runTask(tasks.remove());
             current = null;
-        } while (pending.decrementAndGet() > 0
-                && (System.nanoTime() - started.startNanos < TURN_NANOS || !submitTurn()));
+        } while (pending.decrementAndGet() > 0 && (System.nanoTime() - started.startNanos < RUN_NANOS || !submitRun()));
     }
 
-    private static void run(Runnable task) {
+    private static void runTask(Runnable task) {
         try {
             Interrupts.runUserCode(task);
         } catch (RaftNodeFatalException e) {
@@ -99,13 +98,13 @@ final class NodeExecutor implements RaftNodeExecutor {
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The check throws nothing.
-    private void check(RaftNode node, @Nullable Turn reported) {
+    private void check(RaftNode node, @Nullable Run reported) {
         if (Nodes.isTerminated(node)) {
             return;
         }
         long timeoutSeconds = node.getConfig().getLeaderHeartbeatTimeoutSecs();
         long timeout = TimeUnit.SECONDS.toNanos(timeoutSeconds);
-        Turn running = current;
+        Run running = current;
         long elapsed = running == null ? 0 : System.nanoTime() - running.startNanos;
         if (running == null || elapsed < timeout) {
             timer.schedule(() -> check(node, null), timeout - elapsed, TimeUnit.NANOSECONDS);

@@ -90,11 +90,8 @@ public record Rejection(
 
     /** Classifies a response that a member of {@code cluster} has received. */
     public static Rejection parse(ClusterId cluster, int status, Map<String, List<String>> headers, String body) {
-        String named = header(headers, Protocol.CLUSTER_ID);
-        Origin origin = Origin.OTHER_SERVER;
-        if (named != null) {
-            origin = named.equals(cluster.toString()) ? Origin.MEMBER : Origin.OTHER_CLUSTER;
-        }
+        Origin other = header(headers, Protocol.CLUSTER_ID) == null ? Origin.OTHER_SERVER : Origin.OTHER_CLUSTER;
+        Origin origin = RejectionReason.isFromMember(cluster, name -> header(headers, name)) ? Origin.MEMBER : other;
         RejectionReason stated = RejectionReason.statedBy(status, body.strip()).orElse(null);
         return new Rejection(origin, stated, status, headers, body, "status " + status);
     }

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the result of inline data that is sent to a peer without uploads, in virtual time. */
-class WholeSnapshotTest {
+class SnapshotAsMessageTest {
     private static final int LIMIT = 400_000;
     private static final Message BARE = TestMessages.snapshot(7).toBuilder()
             .setSnapshot(TestMessages.snapshot(7).getSnapshot().toBuilder().clearData())
