@@ -25,6 +25,11 @@ import org.jspecify.annotations.Nullable;
  *       if the memory budget is exhausted.
  *   <li>Any other message pauses its stream or request, and is never dropped.
  * </ul>
+ *
+ * <p>This queue decides what is written to the node next, and does not limit the number of proposals. While one applies
+ * backpressure, the peer's later ones wait in the transport's backlog, which drops the excess as {@code
+ * proposals_full}. That backlog also holds a group's messages until the node has accepted the group's MsgSnap, which
+ * never enters this queue.
  */
 final class NodeQueue {
     /** The maximum number of queued messages per peer, group and message class, as in the transport's queues. */
