@@ -38,6 +38,9 @@ import org.slf4j.LoggerFactory;
  * are dropped, just as when a stream is lost. Urgent messages are sent first, and one of the concurrent posts is
  * reserved for them.
  *
+ * <p>A MsgSnap that contains its data is posted here, not by the {@code SnapshotSender}, because the budget can reclaim
+ * memory only from a {@link MessageQueue}. Otherwise a stalled peer could block the snapshots to all others.
+ *
  * <p>Thread-safe. The mailbox owns the state.
  */
 public final class Pipeline {
