@@ -80,17 +80,16 @@ final class HttpPoster implements Poster {
             send(post, base, outcome);
             return;
         }
-        BodyWriter body = BodyWriter.of(environment, snapshotRate, encoded);
-        // The kernel buffers megabytes, so on a slow link a MsgSnap is still in transit long after its last write.
-        PostDeadline.start(environment, post, silenceNanos, staysAlive(peer), body::idleNanos);
-        RequestBodies.Streamed content = new RequestBodies.Streamed(Protocol.PROTOBUF, body.length(), waitNanos -> {
+        BodyWriter body = BodyWriter.of(environment, snapshotRate, encoded, waitNanos -> {
             outcome.paused(waitNanos);
             // The pipeline does not abort its posts, and a paced one may take hours.
             if (peer.isClosed()) {
                 post.abort(PeerException.canceled("peer " + peer.id() + " has been removed or closed"));
             }
         });
-        sendPaced(post, base, body, content, outcome);
+        // The kernel buffers megabytes, so on a slow link a MsgSnap is still in transit long after its last write.
+        PostDeadline.start(environment, post, silenceNanos, staysAlive(peer), body::idleNanos);
+        sendPaced(post, base, Protocol.PROTOBUF, body, outcome);
     }
 
     /** Implements {@link SnapshotClient#post}. */
@@ -101,7 +100,7 @@ final class HttpPoster implements Poster {
         post.request().headers(fields -> fields.put(HttpHeader.TRANSFER_ENCODING, "chunked"));
         long silenceNanos = environment.config().timers().snapshotTimeout().toNanos();
         PostDeadline.start(environment, post, silenceNanos, () -> false, body::idleNanos);
-        sendPaced(post, base, body, new RequestBodies.Streamed(Protocol.OCTETS, body.length()), outcome);
+        sendPaced(post, base, Protocol.OCTETS, body, outcome);
     }
 
     private AbortableRequest prepare(URI base, String path, Outcome outcome) {
@@ -117,8 +116,8 @@ final class HttpPoster implements Poster {
         return post;
     }
 
-    private void sendPaced(
-            AbortableRequest post, URI base, BodyWriter body, RequestBodies.Streamed content, Outcome outcome) {
+    private void sendPaced(AbortableRequest post, URI base, String contentType, BodyWriter body, Outcome outcome) {
+        RequestBodies.Streamed content = new RequestBodies.Streamed(contentType, body.length());
         post.request().body(content).onComplete(result -> body.close()).onResponseSuccess(response -> {
             if (!isAccepted(response)) {
                 // Jetty would send the rest of the body before it completes the exchange.

@@ -6,7 +6,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.function.LongConsumer;
 import org.eclipse.jetty.client.AsyncRequestContent;
 import org.eclipse.jetty.client.ByteBufferRequestContent;
 import org.eclipse.jetty.client.Request;
@@ -33,18 +32,11 @@ final class RequestBodies {
     /** A body that is written while the request is in flight. */
     static final class Streamed extends AsyncRequestContent implements BodyWriter.Sink {
         private final long length;
-        private final LongConsumer onPause;
 
         /** @param length in bytes, or -1 if unknown */
         Streamed(String contentType, long length) {
-            this(contentType, length, nanos -> {});
-        }
-
-        /** @param onPause implements {@link #paused} */
-        Streamed(String contentType, long length, LongConsumer onPause) {
             super(contentType);
             this.length = length;
-            this.onPause = onPause;
         }
 
         @Override
@@ -60,11 +52,6 @@ final class RequestBodies {
                 // An idle connection retains its last buffer, as explained above.
                 write(true, BufferUtil.EMPTY_BUFFER, Callback.NOOP);
             }
-        }
-
-        @Override
-        public void paused(long nanos) {
-            onPause.accept(nanos);
         }
     }
 }

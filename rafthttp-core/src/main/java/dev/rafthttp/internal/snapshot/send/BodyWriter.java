@@ -5,6 +5,7 @@ import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /**
  * Writes one request body within the snapshot rate limit: a MsgSnap that contains its data, etcd's single request, or a
@@ -20,9 +21,6 @@ public final class BodyWriter {
 
         /** Writes without blocking, and runs {@code then} if the write succeeds. */
         void write(ByteBuffer piece, boolean isLast, Runnable then);
-
-        /** Called when the next write begins to wait this long for the rate limit. */
-        default void paused(long nanos) {}
     }
 
     /** Supplies the body. */
@@ -52,6 +50,7 @@ public final class BodyWriter {
     private final long to;
     private final long length;
 
+    private LongConsumer onPause = nanos -> {};
     private Chunk chunk = Chunk.of(ByteBuffer.allocate(0));
     private long chunkOffset;
 
@@ -73,14 +72,21 @@ public final class BodyWriter {
         waitEndNanos = lastWriteNanos;
     }
 
-    /** Returns a writer for an encoded message, which it does not copy. */
-    public static BodyWriter of(PeerEnvironment environment, SnapshotRateLimiter rate, ByteBuffer message) {
+    /**
+     * Returns a writer for an encoded message, which it does not copy.
+     *
+     * @param onPause called with the nanoseconds that the next write must wait for the rate limit
+     */
+    public static BodyWriter of(
+            PeerEnvironment environment, SnapshotRateLimiter rate, ByteBuffer message, LongConsumer onPause) {
         int length = message.remaining();
         Source slices = (position, then) -> {
             ByteBuffer slice = message.slice((int) position, (int) Math.min(BUFFER_BYTES, length - position));
             environment.executor().execute(() -> then.accept(Chunk.of(slice)));
         };
-        return new BodyWriter(environment, rate, slices, 0, length, length);
+        BodyWriter writer = new BodyWriter(environment, rate, slices, 0, length, length);
+        writer.onPause = onPause;
+        return writer;
     }
 
     /** Returns the value for {@code Content-Length}, or -1 if the body is sent with chunked encoding. */
@@ -119,7 +125,7 @@ public final class BodyWriter {
             write(sink, permit.bytes());
         } else {
             waitEndNanos = scheduler.nanoTime() + delay;
-            sink.paused(delay);
+            onPause.accept(delay);
             scheduler.schedule(() -> executor.execute(() -> write(sink, permit.bytes())), delay);
         }
     }
