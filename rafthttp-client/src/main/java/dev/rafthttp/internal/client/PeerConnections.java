@@ -196,19 +196,10 @@ final class PeerConnections {
         }
     }
 
-    /** Closes the streams whose certificate no longer authenticates the peer. Has no effect if nothing has changed. */
-    void closeUntrusted() {
+    /** Closes the streams whose URL or certificate no longer belongs to the peer. */
+    void closeInvalid() {
         peer.identity().recheckCertificates();
         dialers.closeInvalid();
-    }
-
-    /**
-     * Closes the streams and snapshot transfers to URLs that are not configured. Call only if the URLs have changed,
-     * because this also ends the use of an advertised URL.
-     */
-    void closeMoved() {
-        dialers.closeInvalid();
-        snapshots.abortIfUrlRemoved();
     }
 
     void close() {

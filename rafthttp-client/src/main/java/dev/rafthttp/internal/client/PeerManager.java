@@ -423,7 +423,7 @@ public final class PeerManager {
                 config.clusterId(),
                 statuses,
                 memory,
-                runtime.removal(),
+                environment.reports().removal(),
                 runtime.tls().map(TlsReloader::status).orElse(TlsStatus.NONE));
     }
 

@@ -280,11 +280,12 @@ final class PeerTable implements PeerRegistry {
         }
         if (hasMoved) {
             LOG.info("updated the URLs of peer {} to {}", id, checked);
-            Optional.ofNullable(peers.get(id)).ifPresent(PeerConnections::closeMoved);
+            // Only after a change, because this also aborts the transfers to an advertised URL.
+            Optional.ofNullable(peers.get(id)).ifPresent(moved -> moved.snapshots().abortIfUrlRemoved());
         }
         // Recheck the connections even if the URLs are unchanged, because the peer's expected certificate name may have
         // changed.
-        Optional.ofNullable(peers.get(id)).ifPresent(PeerConnections::closeUntrusted);
+        Optional.ofNullable(peers.get(id)).ifPresent(PeerConnections::closeInvalid);
     }
 
     void remove(MemberId id) {
@@ -353,7 +354,7 @@ final class PeerTable implements PeerRegistry {
     void renewStreams(PeerTls tls) {
         // Spread the stream renewals over two renewal steps, which is a quarter of the renewal period.
         Duration within = tls.renewalStep().multipliedBy(2);
-        peers.values().forEach(PeerConnections::closeUntrusted);
+        peers.values().forEach(PeerConnections::closeInvalid);
         peers.values().forEach(each -> each.dialers().renew(within));
     }
 

@@ -2,7 +2,6 @@ package dev.rafthttp.internal.jetty;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.TransportStatus.Removal;
 import dev.rafthttp.internal.certificate.CertificateNames;
 import dev.rafthttp.internal.concurrent.CloseDeadline;
 import dev.rafthttp.internal.concurrent.ContextLoader;
@@ -194,11 +193,6 @@ public final class TransportRuntime implements AutoCloseable {
     /** Returns the peer TLS file reloader, or empty if no files are configured. */
     public Optional<TlsReloader> tls() {
         return tls;
-    }
-
-    /** Returns the details of this member's removal, or empty if no peer has reported it. */
-    public Optional<Removal> removal() {
-        return environment.reports().removal();
     }
 
     /**
