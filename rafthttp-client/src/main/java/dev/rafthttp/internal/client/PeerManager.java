@@ -243,7 +243,7 @@ public final class PeerManager {
         if (peer != null) {
             environment.listeners().observeSent(snapshot);
             if (inline) {
-                // A group's message may need a stream.
+                // Dial a remote now, because a group's inline snapshot may fall back to the msgapp stream.
                 peer.useForSending();
             }
             return peer.snapshots().send(snapshot.group(), message, data, inline, onProgress);
@@ -256,7 +256,10 @@ public final class PeerManager {
         return new PeerException(FailureReason.CANNOT_SEND, "member " + id + " is not a peer");
     }
 
-    /** Returns why a snapshot should not be stored for a peer now: it is down, or had no space for the group's last. */
+    /**
+     * Returns why a snapshot should not be stored for a peer now: the peer is down, or has just rejected a snapshot of
+     * the group for lack of disk space.
+     */
     public Optional<PeerException> snapshotRejection(MemberId id, long group) {
         return peers.find(id).flatMap(peer -> peer.health().snapshotRejection(group));
     }

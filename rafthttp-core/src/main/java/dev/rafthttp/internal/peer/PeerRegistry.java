@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The server's view of the current peers. Implemented by the client module's peer manager. Thread-safe. */
+/** The server's view of the current peers. Implemented by the client module's {@code PeerTable}. Thread-safe. */
 public interface PeerRegistry {
 
     /** Finds a peer or remote that was added and has not been removed. */

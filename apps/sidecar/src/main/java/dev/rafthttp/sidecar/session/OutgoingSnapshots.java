@@ -141,7 +141,7 @@ public final class OutgoingSnapshots {
         private final Envelope snapshot;
         private final NodeConnection connection;
 
-        /** Whether the data stays in memory, because it fits beside the MsgSnap in the allowance of its charge. */
+        /** Whether the data stays in memory, because with its MsgSnap it is at most {@link Quota#FREE_BYTES}. */
         private final boolean isSmall;
 
         private final SnapshotEvents.Sending progress;
@@ -197,7 +197,7 @@ public final class OutgoingSnapshots {
             try {
                 staged.create(request.getSize());
             } finally {
-                // Only now, because the transfer may already have ended, and the deletion must follow the creation.
+                // Register the deletion after the creation, because it runs at once if the transfer has ended.
                 ended.thenRun(staged::abandon).thenRunAsync(staged::discard, disk);
             }
             return new OutgoingData.InFile(staged);

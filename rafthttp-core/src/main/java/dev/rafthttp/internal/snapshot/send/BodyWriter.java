@@ -26,7 +26,10 @@ public final class BodyWriter {
     /** Supplies the body. */
     interface Source {
 
-        /** Reads the chunk at a position of the content, on an executor. A failure ends the transfer instead. */
+        /**
+         * Reads the chunk at a position of the content, on an executor. If the read fails, the snapshot is aborted and
+         * {@code then} is not called.
+         */
         void read(long position, Consumer<Chunk> then);
 
         /** Called before each write, with its size and the share of the content that it carries. */

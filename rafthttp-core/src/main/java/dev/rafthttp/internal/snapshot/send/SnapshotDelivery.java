@@ -51,7 +51,7 @@ public final class SnapshotDelivery {
     private volatile URI url;
     private volatile long dataBytes;
 
-    /** Ends the current transfer. Before there is one, the snapshot simply fails. */
+    /** Aborts the current transfer, or fails the snapshot if none has started. */
     @GuardedBy("this") private Consumer<? super RaftTransportException> abortTransfer = this::failed;
 
     @GuardedBy("this") private @Nullable RaftTransportException abortCause;
@@ -137,8 +137,8 @@ public final class SnapshotDelivery {
     }
 
     /**
-     * Charges a buffer to the memory budget until the transfer is complete. The caller must choose a size that fits in
-     * the budget.
+     * Charges a buffer to the memory budget until the transfer is complete. The charge is unconditional, because the
+     * sender's slots limit the total.
      */
     void chargeBuffer(int size) {
         memory.charge(size);

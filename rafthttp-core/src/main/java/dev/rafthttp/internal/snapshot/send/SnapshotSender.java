@@ -67,7 +67,7 @@ public final class SnapshotSender {
 
     private enum State {
         QUEUED,
-        /** Occupies a slot. Each group has one at a time, so that it cannot occupy all of the peer's slots. */
+        /** Occupies a slot. A group runs one transfer at a time, so that it cannot occupy all of the peer's slots. */
         RUNNING,
         /** The peer's node holds the snapshot. */
         WAITING
@@ -139,7 +139,7 @@ public final class SnapshotSender {
             }
             next = jobsIn(State.QUEUED).stream()
                     .filter(job -> running.stream().noneMatch(other -> other.group() == job.group()))
-                    // WIRE: another offer of a waiting snapshot would withdraw it.
+                    // WIRE: if a snapshot is offered again, the receiver withdraws the copy that its node holds.
                     .filter(job -> waiting.stream().noneMatch(other -> other.key.equals(job.key)))
                     .findFirst();
             if (next.isPresent()) {
@@ -314,7 +314,7 @@ public final class SnapshotSender {
         /** Puts inline data back into its MsgSnap, and queues that like any other message. */
         private void sendAsMessage() {
             onUrlRemoved = delivery::abort;
-            // After a fallback, the upload no longer handles an abort.
+            // Replace the abort handler of an upload that has fallen back to this.
             delivery.abortable(delivery::failed);
             long bytes = data.size() + message.getSerializedSize();
             int limit = environment.config().maxMessageBytes();

@@ -144,7 +144,7 @@ final class SnapshotUpload {
     private @Nullable RaftTransportException lastError;
 
     /**
-     * @param onWaiting called when the transfer is complete, unless the outcome is known by then
+     * @param onWaiting called when the receiver first reports that its node holds the snapshot
      * @param fallback called if the peer does not support uploads. In that case, no data has been read, and the
      *     delivery has not ended
      */
