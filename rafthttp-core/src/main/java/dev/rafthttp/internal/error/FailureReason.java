@@ -19,4 +19,9 @@ public enum FailureReason {
     public boolean matches(Throwable failure) {
         return failure instanceof PeerException exception && exception.reason() == this;
     }
+
+    /** Returns whether this member caused a failure, which therefore says nothing about the peer or its URL. */
+    public static boolean isLocal(Throwable failure) {
+        return CANCELED.matches(failure) || CANNOT_SEND.matches(failure);
+    }
 }

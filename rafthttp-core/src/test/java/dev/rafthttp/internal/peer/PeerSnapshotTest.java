@@ -29,6 +29,8 @@ import dev.rafthttp.internal.snapshot.send.SnapshotDelivery;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
+import java.net.URI;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -136,6 +138,20 @@ class PeerSnapshotTest {
     private static Throwable failureOf(SnapshotResult result) {
         assertThat(result.outcome()).isCompletedExceptionally();
         return result.outcome().handle((done, failure) -> failure).join();
+    }
+
+    @Test
+    void shouldChangeUrlOnlyWhenPeerCausedFailure() {
+        URI other = URI.create("http://other:2380");
+        harness.peer.urls().update(List.of(PeerHarness.URL, other));
+
+        for (FailureReason local : List.of(FailureReason.CANCELED, FailureReason.CANNOT_SEND)) {
+            begin(SNAPSHOT, 0).failed(new PeerException(local, "local failure"));
+            assertThat(harness.peer.urls().pick()).isEqualTo(PeerHarness.URL);
+        }
+
+        begin(SNAPSHOT, 0).failed(RESET);
+        assertThat(harness.peer.urls().pick()).isEqualTo(other);
     }
 
     @Test

@@ -12,6 +12,7 @@ import dev.rafthttp.internal.concurrent.Invariants;
 import dev.rafthttp.internal.concurrent.IoThread;
 import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.net.UrlPicker;
 import dev.rafthttp.internal.peer.context.PeerEvents;
@@ -237,9 +238,11 @@ public final class Pipeline {
         @Override
         public void failed(Throwable cause) {
             end(cause, () -> {
-                urls.unreachable(url);
                 pending.postFailed(envelope, 0, begun, cause);
-                dropQueued();
+                if (!FailureReason.isLocal(cause)) {
+                    urls.unreachable(url);
+                    dropQueued();
+                }
             });
         }
 

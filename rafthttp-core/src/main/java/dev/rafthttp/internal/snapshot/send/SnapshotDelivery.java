@@ -257,7 +257,9 @@ public final class SnapshotDelivery {
     /** Records that the transfer failed without a response. If {@link #begun} was not called, nothing was written. */
     public void failed(RaftTransportException cause) {
         end(cause, pending -> {
-            peer.urls().unreachable(url);
+            if (!FailureReason.isLocal(cause)) {
+                peer.urls().unreachable(url);
+            }
             pending.postFailed(envelope, dataBytes, begun.get(), cause);
         });
     }

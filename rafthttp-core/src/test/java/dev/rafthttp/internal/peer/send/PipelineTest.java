@@ -118,6 +118,18 @@ class PipelineTest {
     }
 
     @Test
+    void shouldKeepQueueAndUrlWhenPostIsCanceled() {
+        for (int i = 0; i < IN_FLIGHT + 3; i++) {
+            offer(heartbeat(i));
+        }
+
+        poster.outcome(0).failed(PeerException.canceled("the snapshot was canceled"));
+
+        assertThat(poster.posts()).hasSize(IN_FLIGHT + 1).allMatch(post -> post.url().equals(A));
+        assertThat(pipeline.status().queuedMessages()).isEqualTo(2);
+    }
+
+    @Test
     void shouldReserveCapacityForUrgentMessages() {
         int apps = 0;
         while (offer(app(apps))) {
