@@ -74,9 +74,6 @@ public final class PeerHealth implements InternalListener {
 
     @GuardedBy("this") private @Nullable Instant activeSince;
 
-    /** Whether the log has been told that the peer is connected, and of no failure since. */
-    @GuardedBy("this") private boolean isLoggedAsConnected;
-
     /** @param received the number of messages that had arrived by then */
     private record FailedAttempt(long nanos, long received, String error) {}
 
@@ -155,10 +152,7 @@ public final class PeerHealth implements InternalListener {
             hasStreamRoundTrips = false;
             streams.add(stream);
             reachedNanos = clock.nanoTime();
-            reached();
-        }
-        if (isDialed) {
-            logConnected();
+            reached(isDialed ? Signal.REACHED : Signal.DIALED_IN);
         }
     }
 
@@ -173,7 +167,7 @@ public final class PeerHealth implements InternalListener {
         if (stream.end() == StreamEnd.LOST && isDisconnect && dials(stream.direction())) {
             failedStreams.add(stream.type());
             apply(Signal.FAILED);
-            logFailure(() -> log.streamLost(stream.cause()));
+            reactions.add(() -> log.streamLost(stream.cause()));
         }
     }
 
@@ -181,7 +175,7 @@ public final class PeerHealth implements InternalListener {
         attemptFailed(dial.cause());
         failedStreams.add(dial.type());
         apply(Signal.FAILED);
-        logFailure(() -> log.dialFailed(dial.cause()));
+        reactions.add(() -> log.dialFailed(dial.cause()));
     }
 
     private synchronized void posted(InternalEvent.Posted post) {
@@ -189,8 +183,7 @@ public final class PeerHealth implements InternalListener {
             shortage.recordAccepted(sizeOf(post.envelope(), post.dataBytes()));
         }
         reachedNanos = clock.nanoTime();
-        reached();
-        logConnected();
+        reached(Signal.REACHED);
     }
 
     private synchronized void postFailed(InternalEvent.PostFailed post) {
@@ -208,7 +201,7 @@ public final class PeerHealth implements InternalListener {
         }
         if (!post.responded() && !state.isActive()) {
             apply(Signal.FAILED);
-            logFailure(() -> log.postFailed(post.cause()));
+            reactions.add(() -> log.postFailed(post.cause()));
         }
     }
 
@@ -218,10 +211,9 @@ public final class PeerHealth implements InternalListener {
 
     private synchronized void heard(boolean isOnDialedStream) {
         if (state == PeerState.SILENT || state == PeerState.UNRESPONSIVE) {
-            reached();
-        }
-        if (isOnDialedStream) {
-            logConnected();
+            reached(isOnDialedStream ? Signal.REACHED : Signal.DIALED_IN);
+        } else if (state == PeerState.ONE_WAY && isOnDialedStream) {
+            apply(Signal.REACHED);
         }
     }
 
@@ -230,27 +222,14 @@ public final class PeerHealth implements InternalListener {
             reactions.add(reports::unreachable);
         }
         if (nanos >= detector.inactiveNanos(dialect) && apply(Signal.LONG_SILENCE)) {
-            logFailure(() -> log.silent(nanos));
+            reactions.add(() -> log.silent(nanos));
         }
     }
 
-    @GuardedBy("this") private void reached() {
+    @GuardedBy("this") private void reached(Signal signal) {
         failedAttempt = null;
         reports.reached();
-        apply(failedStreams.isEmpty() ? Signal.REACHED : Signal.PARTLY_REACHED);
-    }
-
-    /** Ends an outage in the log. A stream that the peer has dialed does not, because this member's dials may fail. */
-    @GuardedBy("this") private void logConnected() {
-        if (state == PeerState.UP && !isLoggedAsConnected) {
-            isLoggedAsConnected = true;
-            reactions.add(log::reached);
-        }
-    }
-
-    @GuardedBy("this") private void logFailure(Runnable line) {
-        isLoggedAsConnected = false;
-        reactions.add(line);
+        apply(failedStreams.isEmpty() ? signal : Signal.PARTLY_REACHED);
     }
 
     /** Returns whether the state has changed. */
@@ -261,6 +240,9 @@ public final class PeerHealth implements InternalListener {
             var change = new PeerEvent.ActiveChanged(state.isActive());
             activeSince = change.active() ? clock.now() : null;
             reactions.add(() -> listeners.onEvent(change));
+        }
+        if (state == PeerState.UP && previous != PeerState.UP) {
+            reactions.add(log::reached);
         }
         return state != previous;
     }

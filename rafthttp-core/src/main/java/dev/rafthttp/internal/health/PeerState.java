@@ -5,18 +5,21 @@ package dev.rafthttp.internal.health;
  * is final.
  *
  * <pre>
- *                 REACHED  PARTLY_REACHED  FAILED    DISCONNECTED  SILENCE  LONG_SILENCE
- * IDLE            UP       DEGRADED        DOWN      .             .        .
- * UP              .        DEGRADED        DEGRADED  IDLE          SILENT   .
- * DEGRADED        UP       .               .         DOWN          SILENT   .
- * SILENT          UP       DEGRADED        .         DOWN          .        UNRESPONSIVE
- * UNRESPONSIVE    UP       DEGRADED        .         DOWN          .        .
- * DOWN            UP       DEGRADED        .         .             .        .
+ *                 REACHED  DIALED_IN  PARTLY_REACHED  FAILED    DISCONNECTED  SILENCE  LONG_SILENCE
+ * IDLE            UP       ONE_WAY    DEGRADED        DOWN      .             .        .
+ * ONE_WAY         UP       .          DEGRADED        DEGRADED  IDLE          SILENT   .
+ * UP              .        .          DEGRADED        DEGRADED  IDLE          SILENT   .
+ * DEGRADED        UP       ONE_WAY    .               .         DOWN          SILENT   .
+ * SILENT          UP       ONE_WAY    DEGRADED        .         DOWN          .        UNRESPONSIVE
+ * UNRESPONSIVE    UP       ONE_WAY    DEGRADED        .         DOWN          .        .
+ * DOWN            UP       ONE_WAY    DEGRADED        .         .             .        .
  * </pre>
  */
 enum PeerState {
     /** There is no connection, but nothing has failed. */
     IDLE,
+    /** The peer has dialed this member, whose own dials may still fail. Only in etcd's dialect. */
+    ONE_WAY,
     UP,
     /** The peer is reachable, but a stream that this member dials has failed and not reopened. */
     DEGRADED,
@@ -30,9 +33,11 @@ enum PeerState {
 
     /** What has been observed about the peer. */
     enum Signal {
-        /** A stream opened, a post succeeded, or a silence ended. */
+        /** A stream that this member dials opened or was heard, or a post succeeded. */
         REACHED,
-        /** The same, while another stream that this member dials is still down. */
+        /** The peer opened a stream for this member to write. */
+        DIALED_IN,
+        /** Either of those, while another stream that this member dials is still down. */
         PARTLY_REACHED,
         /** A dial failed, a dialed stream was lost, or a post to an inactive peer got no response. */
         FAILED,
@@ -51,15 +56,16 @@ enum PeerState {
         }
         return switch (signal) {
             case REACHED -> UP;
+            case DIALED_IN -> this == UP ? UP : ONE_WAY;
             case PARTLY_REACHED -> DEGRADED;
             case FAILED ->
                 switch (this) {
                     case IDLE -> DOWN;
-                    case UP -> DEGRADED;
+                    case ONE_WAY, UP -> DEGRADED;
                     default -> this;
                 };
-            case DISCONNECTED -> this == IDLE || this == UP ? IDLE : DOWN;
-            case SILENCE -> this == UP || this == DEGRADED ? SILENT : this;
+            case DISCONNECTED -> this == IDLE || this == ONE_WAY || this == UP ? IDLE : DOWN;
+            case SILENCE -> isActive() ? SILENT : this;
             case LONG_SILENCE -> this == SILENT ? UNRESPONSIVE : this;
             case CLOSE -> CLOSED;
         };
@@ -67,7 +73,7 @@ enum PeerState {
 
     /** Returns whether the status shows the peer as active. */
     boolean isActive() {
-        return this == UP || this == DEGRADED || this == SILENT;
+        return this == ONE_WAY || this == UP || this == DEGRADED || this == SILENT;
     }
 
     /** Returns whether the log summarizes failures, instead of showing each. */
