@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -49,18 +50,6 @@ public final class OutageLog {
     /** An outage that begins within this time after a graceful close is logged as a shutdown. */
     private static final long SHUTDOWN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** What the log has said about the peer. */
-    private enum Logged {
-        NOTHING,
-        CONNECTED,
-        /** A stream was lost. The warning is deferred until the grace period expires. */
-        LOST,
-        SHUT_DOWN,
-        UNREACHABLE,
-        /** The peer is unreachable, but the tolerance or the rate limit has suppressed the warning so far. */
-        SUPPRESSED
-    }
-
     private final MemberId peer;
     private final Scheduler clock;
     private final long toleranceNanos;
@@ -69,19 +58,27 @@ public final class OutageLog {
     private final RateLimitedLogger limiter;
     private final LongAdder dropped = new LongAdder();
 
-    @GuardedBy("this") private final Set<String> rejections = new HashSet<>();
+    /** When the peer closed a stream gracefully, or null if no shutdown is expected. */
+    @GuardedBy("this") private @Nullable Long gracefulCloseNanos;
 
-    @GuardedBy("this") private boolean isShutdownExpected;
+    @GuardedBy("this") private @Nullable Outage ongoing;
 
-    @GuardedBy("this") private long gracefulCloseNanos;
+    @GuardedBy("this") private boolean hasConnected;
 
-    @GuardedBy("this") private long startNanos;
+    /** What has been logged since the first failure. The tolerance and the rate limit may suppress every line. */
+    private final class Outage {
+        final long startNanos = clock.nanoTime();
+        final Set<String> rejections = new HashSet<>();
+        boolean hasLoggedShutdown;
+        boolean hasWarned;
 
-    @GuardedBy("this") private String lossWarning = "";
+        /** The warning about a lost stream, during the grace period. */
+        @Nullable String deferred;
 
-    @GuardedBy("this") private Scheduler.Cancellable graceTimer = Scheduler.Cancellable.NONE;
-
-    @GuardedBy("this") private Logged logged = Logged.NOTHING;
+        boolean isLogged() {
+            return hasLoggedShutdown || hasWarned;
+        }
+    }
 
     /**
      * @param level WARN, or DEBUG if the application logs outages itself
@@ -96,10 +93,6 @@ public final class OutageLog {
         this.limiter = new RateLimitedLogger(LOG, clock::nanoTime, MAX_OUTAGES);
     }
 
-    @GuardedBy("this") private boolean isOngoing() {
-        return logged != Logged.NOTHING && logged != Logged.CONNECTED;
-    }
-
     void messageDropped() {
         dropped.increment();
     }
@@ -109,28 +102,27 @@ public final class OutageLog {
      * or shutting down.
      */
     public synchronized void expectShutdown(boolean isExpected) {
-        if (isShutdownExpected && !isExpected) {
+        if (gracefulCloseNanos != null && !isExpected) {
             // The peer has restarted within the grace period.
-            endGrace();
+            endGrace(ongoing);
         }
-        isShutdownExpected = isExpected;
-        gracefulCloseNanos = clock.nanoTime();
+        gracefulCloseNanos = isExpected ? clock.nanoTime() : null;
     }
 
     synchronized void streamLost(Throwable cause) {
-        String reason = Failures.brief(Objects.requireNonNullElse(cause.getCause(), cause));
-        if (!isOngoing()) {
-            lossWarning = "lost connection to peer " + peer + ": " + reason + "; reconnecting";
-            start();
-            logged = Logged.LOST;
-            graceTimer = clock.schedule(this::endGrace, GRACE_NANOS);
+        if (ongoing == null) {
+            Outage outage = outage();
+            String reason = Failures.brief(Objects.requireNonNullElse(cause.getCause(), cause));
+            outage.deferred = "lost connection to peer " + peer + ": " + reason + "; reconnecting";
+            clock.schedule(() -> endGrace(outage), GRACE_NANOS);
         }
     }
 
-    private synchronized void endGrace() {
-        if (logged == Logged.LOST) {
-            graceTimer.cancel();
-            logStart(lossWarning);
+    private synchronized void endGrace(@Nullable Outage outage) {
+        if (outage != null && outage.deferred != null) {
+            String line = outage.deferred;
+            outage.deferred = null;
+            failed(line);
         }
     }
 
@@ -139,17 +131,18 @@ public final class OutageLog {
      * misconfigured peer.
      */
     public synchronized void dialFailed(RaftTransportException cause) {
-        start();
-        if (clock.nanoTime() - startNanos < toleranceNanos) {
+        Outage outage = outage();
+        if (clock.nanoTime() - outage.startNanos < toleranceNanos) {
             return;
         }
         String line = cause.getMessage() + "; retrying";
         if (!isRejection(cause)) {
             failed(line);
-        } else if (logged != Logged.UNREACHABLE) {
-            rejections.add(line);
-            warn(line);
-        } else if (rejections.size() < MAX_REJECTIONS && rejections.add(line)) {
+        } else if (!outage.hasWarned) {
+            outage.rejections.add(line);
+            outage.deferred = null;
+            outage.hasWarned = limiter.log(warn, "{}", line);
+        } else if (outage.rejections.size() < MAX_REJECTIONS && outage.rejections.add(line)) {
             Log.at(info, LOG, "{}", line);
         }
     }
@@ -179,50 +172,44 @@ public final class OutageLog {
         failed("peer " + peer + " has been silent for " + TimeUnit.NANOSECONDS.toMillis(nanos) + " ms");
     }
 
-    /** Records the start of an outage, unless an ongoing outage has already been logged. */
+    /** Logs the first line of an outage, unless it has been logged or deferred. */
     private synchronized void failed(String line) {
-        start();
-        if (logged == Logged.SUPPRESSED) {
-            logStart(line);
+        Outage outage = outage();
+        if (outage.isLogged() || outage.deferred != null) {
+            return;
         }
-    }
-
-    @GuardedBy("this") private void logStart(String line) {
-        if (isShutdownExpected && startNanos - gracefulCloseNanos < SHUTDOWN_NANOS) {
-            logged = Logged.SHUT_DOWN;
+        if (gracefulCloseNanos != null && outage.startNanos - gracefulCloseNanos < SHUTDOWN_NANOS) {
+            outage.hasLoggedShutdown = true;
             Log.at(info, LOG, "peer {} has shut down", peer);
         } else {
-            warn(line);
+            outage.hasWarned = limiter.log(warn, "{}", line);
         }
     }
 
-    @GuardedBy("this") private void warn(String line) {
-        logged = limiter.log(warn, "{}", line) ? Logged.UNREACHABLE : Logged.SUPPRESSED;
-    }
-
-    @GuardedBy("this") private void start() {
-        if (!isOngoing()) {
-            startNanos = clock.nanoTime();
-            logged = Logged.SUPPRESSED;
+    /** Returns the ongoing outage, or starts one. */
+    @GuardedBy("this") private Outage outage() {
+        if (ongoing == null) {
+            ongoing = new Outage();
         }
+        return ongoing;
     }
 
     /** Ends the outage, if there is one. */
     public synchronized void reached() {
-        if (logged == Logged.CONNECTED) {
+        if (ongoing == null && hasConnected) {
             return;
         }
-        endGrace();
+        endGrace(ongoing);
         long messages = dropped.sumThenReset();
-        if (logged == Logged.NOTHING) {
+        if (ongoing == null) {
             Log.at(info, LOG, "connected to peer {}", peer);
-        } else if (logged != Logged.SUPPRESSED) {
-            long millis = TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - startNanos);
+        } else if (ongoing.isLogged()) {
+            long millis = TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - ongoing.startNanos);
             String drops = messages == 0 ? "" : " (" + LogText.count(messages, "message") + " dropped)";
             Log.at(info, LOG, "connected to peer {} after {} ms{}", peer, millis, drops);
         }
-        logged = Logged.CONNECTED;
-        isShutdownExpected = false;
-        rejections.clear();
+        ongoing = null;
+        hasConnected = true;
+        gracefulCloseNanos = null;
     }
 }
