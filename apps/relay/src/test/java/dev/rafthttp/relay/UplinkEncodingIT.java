@@ -12,7 +12,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.PeerEncoding;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.error.GracefulClose;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
@@ -161,7 +161,8 @@ class UplinkEncodingIT {
                 .untilAsserted(() -> assertThat(events)
                         .filteredOn(PeerEvent.StreamClosed.class::isInstance)
                         .hasSizeGreaterThanOrEqualTo(2)
-                        .noneMatch(event -> ((PeerEvent.StreamClosed) event).cause() instanceof GracefulClose));
+                        .noneMatch(event ->
+                                FailureReason.GRACEFUL_CLOSE.matches(((PeerEvent.StreamClosed) event).cause())));
     }
 
     private <T extends AutoCloseable> T closeLater(T opened) {

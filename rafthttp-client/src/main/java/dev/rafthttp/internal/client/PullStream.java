@@ -6,7 +6,6 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.error.FailureReason;
-import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.jetty.ContentReader;
@@ -284,7 +283,7 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
 
     private Throwable terminationCause(Result result) {
         if (listener.hasSuccessor()) {
-            return new GracefulClose();
+            return PeerException.gracefulClose();
         }
         Throwable failure = result.getFailure();
         return failure == null

@@ -1,7 +1,12 @@
 package dev.rafthttp.internal.error;
 
-/** Why an exchange with a peer has failed. */
+/** Why an exchange with a peer has failed or ended. */
 public enum FailureReason {
+    /**
+     * Not a failure: a stream was closed and is expected to reopen, for example with new certificates. A relay may keep
+     * the other half of the stream open in the meantime.
+     */
+    GRACEFUL_CLOSE,
     /** The connection failed or timed out, or the peer closed it. */
     UNREACHABLE,
     /** The peer or a proxy responded with an error that may be temporary, or with malformed content. */

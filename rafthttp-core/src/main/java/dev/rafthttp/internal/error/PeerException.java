@@ -29,6 +29,10 @@ public final class PeerException extends RaftTransportException {
         return new PeerException(FailureReason.CANCELED, message);
     }
 
+    public static PeerException gracefulClose() {
+        return new PeerException(FailureReason.GRACEFUL_CLOSE, "stream closed so that it can be reopened");
+    }
+
     public FailureReason reason() {
         return reason;
     }

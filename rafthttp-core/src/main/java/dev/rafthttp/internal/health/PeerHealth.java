@@ -9,6 +9,7 @@ import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.concurrent.Clock;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
@@ -160,9 +161,11 @@ public final class PeerHealth implements InternalListener {
         if (streams.remove(new PeerEvent.StreamOpened(stream.type(), stream.direction())) && streams.isEmpty()) {
             apply(Signal.DISCONNECTED);
         }
-        // Invalid content on an inbound stream is no outage.
+        // Invalid content on an inbound stream is no outage, nor is the loss of one that is being renewed.
         boolean isDisconnect = stream.direction() == Direction.OUTBOUND
-                || (stream.cause() instanceof PeerException failure && !failure.isPermanent());
+                || (stream.cause() instanceof PeerException failure
+                        && !failure.isPermanent()
+                        && failure.reason() != FailureReason.GRACEFUL_CLOSE);
         // The loss of a stream that the peer dialed may be detected long after the peer has recovered.
         if (stream.end() == StreamEnd.LOST && isDisconnect && dials(stream.direction())) {
             failedStreams.add(stream.type());

@@ -9,10 +9,10 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.internal.error.FailureReason;
-import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.peer.send.OutboundStream;
 import dev.rafthttp.spi.PeerEvent;
+import dev.rafthttp.spi.PeerEvent.StreamEnd;
 import dev.rafthttp.testkit.LogLines;
 import java.time.Duration;
 import java.util.List;
@@ -53,7 +53,7 @@ class OutageLoggingTest {
     }
 
     private void closeInboundGracefully() {
-        harness.accept(StreamType.MESSAGE).close(new GracefulClose());
+        harness.accept(StreamType.MESSAGE).close(PeerException.gracefulClose());
     }
 
     @Test
@@ -109,6 +109,20 @@ class OutageLoggingTest {
 
         etcd.peer.health().checkSilence(0, true);
         assertThat(log.texts()).hasSize(3).last().asString().startsWith("connected to peer 2 after");
+    }
+
+    @Test
+    void shouldNotWarnWhenStreamIsResetDuringRenewal() {
+        PeerHarness etcd = new PeerHarness(config -> config, Dialect.ETCD, false);
+        etcd.peer.events().emit(new PeerEvent.StreamOpened(StreamType.MESSAGE, Direction.INBOUND));
+
+        etcd.peer
+                .events()
+                .emit(new PeerEvent.StreamClosed(
+                        StreamType.MESSAGE, Direction.INBOUND, PeerException.gracefulClose(), StreamEnd.LOST));
+        etcd.fixture.scheduler.advance(Duration.ofSeconds(2));
+
+        assertThat(log.texts()).containsExactly("connected to peer 2");
     }
 
     @Test

@@ -9,7 +9,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.error.GracefulClose;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.context.PeerEnvironment;
@@ -211,10 +211,11 @@ final class Link implements PeerListener {
 
     private void streamClosed(Direction direction, Throwable cause) {
         openStreams -= direction == Direction.OUTBOUND ? 1 : 0;
-        if (!(cause instanceof GracefulClose)) {
+        if (!FailureReason.GRACEFUL_CLOSE.matches(cause)) {
             lostStreams++;
         }
-        checker.saw((cause instanceof GracefulClose ? "renewed " : "lost ") + direction + " " + peer.dialect());
+        checker.saw((FailureReason.GRACEFUL_CLOSE.matches(cause) ? "renewed " : "lost ") + direction + " "
+                + peer.dialect());
         owner.interleave();
     }
 

@@ -6,7 +6,6 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.error.FrameTooLargeException;
-import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerParts;
@@ -386,7 +385,7 @@ final class Network {
                     listener.rejected(PeerException.unreachable("not accepted: " + cause));
                 } else {
                     boolean isReplaced = peer.dialect() == Dialect.ETCD && listener.hasSuccessor();
-                    accepted.accept(isReplaced ? new GracefulClose() : cause);
+                    accepted.accept(isReplaced ? PeerException.gracefulClose() : cause);
                     listener.lost();
                 }
             });
@@ -464,10 +463,10 @@ final class Network {
             far.onClose(receiver::close);
             receive(far, receiver, () -> {
                 released[0] = true;
-                receiver.close(new GracefulClose());
+                receiver.close(PeerException.gracefulClose());
                 acks.finish(() -> {
                     far.end();
-                    far.close(new GracefulClose());
+                    far.close(PeerException.gracefulClose());
                 });
             });
             acks.start();

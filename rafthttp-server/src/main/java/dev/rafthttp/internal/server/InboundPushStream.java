@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.error.CorruptFrameException;
-import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.log.Failures;
@@ -91,7 +90,7 @@ final class InboundPushStream implements ContentReader.Sink {
         }
         connection.release();
         // A normal end of the request body means that the peer is reopening the stream or shutting down.
-        finish(new GracefulClose());
+        finish(PeerException.gracefulClose());
     }
 
     @Override

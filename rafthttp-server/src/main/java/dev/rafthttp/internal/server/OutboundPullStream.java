@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.peer.context.StreamSink;
 import dev.rafthttp.internal.peer.context.StreamSink.WriteCompletion;
@@ -73,7 +72,7 @@ final class OutboundPullStream implements StreamSink, Callback {
         write(true, BufferUtil.EMPTY_BUFFER, new WriteCompletion() {
             @Override
             public void succeeded() {
-                close(new GracefulClose());
+                close(PeerException.gracefulClose());
             }
 
             @Override

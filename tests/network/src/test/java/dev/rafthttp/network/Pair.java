@@ -10,7 +10,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotSource;
-import dev.rafthttp.internal.error.GracefulClose;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
@@ -101,7 +101,7 @@ final class Pair implements AutoCloseable {
 
     private void count(PeerEvent event) {
         if (event instanceof PeerEvent.StreamClosed stream) {
-            if (stream.direction() == Direction.OUTBOUND && !(stream.cause() instanceof GracefulClose)) {
+            if (stream.direction() == Direction.OUTBOUND && !FailureReason.GRACEFUL_CLOSE.matches(stream.cause())) {
                 cuts.incrementAndGet();
             }
         } else if (event instanceof PeerEvent.SnapshotRetried retry && retry.direction() == Direction.OUTBOUND) {

@@ -4,7 +4,7 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
-import dev.rafthttp.internal.error.GracefulClose;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.node.RelayHooks.StreamRequest;
 import java.time.Duration;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>In etcd's dialect the reader dials, so the source opens only while a reader is waiting or the sink is open. A
  * waiting reader is accepted once the source is open.
  *
- * <p>A stream that closes with {@link GracefulClose} does not close the other stream, so each stream can switch
+ * <p>A stream that closes gracefully does not close the other stream, so each stream can switch
  * certificates without losing messages (ADR 6).
  *
  * <p>Thread-safe. All state changes run on a {@link Mailbox}.
@@ -131,7 +131,7 @@ final class Coupling {
     /** Called when the sink closes or cannot be dialed. */
     void onSinkClosed(Throwable cause) {
         post(() -> {
-            if (cause instanceof GracefulClose && isAttached()) {
+            if (FailureReason.GRACEFUL_CLOSE.matches(cause) && isAttached()) {
                 sink = Sink.REOPENING;
             } else if (sink != Sink.CLOSED) {
                 // If the sink were already CLOSED, the event would refer to an earlier sink and would have to be
@@ -190,7 +190,7 @@ final class Coupling {
 
     void onSourceClosed(Throwable cause) {
         post(() -> {
-            if (cause instanceof GracefulClose && isAttached()) {
+            if (FailureReason.GRACEFUL_CLOSE.matches(cause) && isAttached()) {
                 source = Source.REOPENING;
             } else {
                 sourceLost(asFailure(cause));
@@ -323,9 +323,9 @@ final class Coupling {
         }
     }
 
-    /** Converts a {@link GracefulClose} into a failure, so that the other stream does not wait for a replacement. */
+    /** Converts a graceful close into a failure, so that the other stream does not wait for a replacement. */
     private Throwable asFailure(Throwable cause) {
-        return cause instanceof GracefulClose ? notReopened() : cause;
+        return FailureReason.GRACEFUL_CLOSE.matches(cause) ? notReopened() : cause;
     }
 
     private PeerException notReopened() {

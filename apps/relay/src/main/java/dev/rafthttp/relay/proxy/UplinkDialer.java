@@ -2,7 +2,7 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.internal.concurrent.Backoff;
 import dev.rafthttp.internal.concurrent.Scheduler;
-import dev.rafthttp.internal.error.GracefulClose;
+import dev.rafthttp.internal.error.FailureReason;
 import java.time.Duration;
 import java.util.Random;
 
@@ -37,7 +37,7 @@ final class UplinkDialer {
     }
 
     void redial(Throwable cause) {
-        if (cause instanceof GracefulClose) {
+        if (FailureReason.GRACEFUL_CLOSE.matches(cause)) {
             dial();
         } else {
             scheduler.schedule(this::dial, nextDelayNanos());

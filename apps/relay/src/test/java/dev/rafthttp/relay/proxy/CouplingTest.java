@@ -6,7 +6,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.VirtualScheduler;
-import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.node.RelayHooks.StreamRequest;
 import dev.rafthttp.internal.protocol.Rejection;
@@ -424,8 +423,8 @@ class CouplingTest {
         coupling.onSourceOffered(request("first"), NOT_NEEDED);
         attached(coupling);
 
-        coupling.onSourceClosed(new GracefulClose());
-        coupling.onSinkClosed(new GracefulClose());
+        coupling.onSourceClosed(PeerException.gracefulClose());
+        coupling.onSinkClosed(PeerException.gracefulClose());
         coupling.onSourceOffered(request("a"), NOT_NEEDED);
         coupling.onSinkRequested(request("b"));
         coupling.onSinkOpened();
@@ -439,7 +438,7 @@ class CouplingTest {
     @Test
     void shouldCloseSourceWhenSinkFailsToReopen() {
         Coupling coupling = attached(withDialedSource());
-        coupling.onSinkClosed(new GracefulClose());
+        coupling.onSinkClosed(PeerException.gracefulClose());
         assertDone();
 
         coupling.onSinkClosed(REFUSED);
@@ -451,7 +450,7 @@ class CouplingTest {
     @Test
     void shouldCloseBothStreamsWhenSinkReopenTimesOut() {
         Coupling coupling = attached(withDialedSource());
-        coupling.onSinkClosed(new GracefulClose());
+        coupling.onSinkClosed(PeerException.gracefulClose());
 
         scheduler.advance(TIMEOUT);
 
@@ -462,7 +461,7 @@ class CouplingTest {
     @Test
     void shouldRedialWhenSourceDoesNotReopenInTime() {
         Coupling coupling = attached(withDialedSource());
-        coupling.onSourceClosed(new GracefulClose());
+        coupling.onSourceClosed(PeerException.gracefulClose());
 
         scheduler.advance(TIMEOUT);
         coupling.onSinkRequested(request("b"));
@@ -473,7 +472,7 @@ class CouplingTest {
     @Test
     void shouldRedialWhenReaderReconnectsDuringSourceReopen() {
         Coupling coupling = attached(withDialedSource());
-        coupling.onSourceClosed(new GracefulClose());
+        coupling.onSourceClosed(PeerException.gracefulClose());
 
         coupling.onSinkRequested(request("b"));
 
@@ -483,10 +482,10 @@ class CouplingTest {
     @Test
     void shouldResetTimeoutForEachGracefulClose() {
         Coupling coupling = attached(withDialedSource());
-        coupling.onSourceClosed(new GracefulClose());
+        coupling.onSourceClosed(PeerException.gracefulClose());
         scheduler.advance(TIMEOUT.minusSeconds(1));
         coupling.onSourceOpened();
-        coupling.onSourceClosed(new GracefulClose());
+        coupling.onSourceClosed(PeerException.gracefulClose());
 
         scheduler.advance(TIMEOUT.minusSeconds(1));
         assertDone();

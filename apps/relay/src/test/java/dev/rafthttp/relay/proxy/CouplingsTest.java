@@ -9,7 +9,6 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.fixture.VirtualScheduler;
-import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
@@ -158,7 +157,7 @@ class CouplingsTest {
 
         ofA.forPeer(Relays.B)
                 .onEvent(new PeerEvent.StreamClosed(
-                        StreamType.MESSAGE, Direction.OUTBOUND, new GracefulClose(), StreamEnd.GRACEFUL));
+                        StreamType.MESSAGE, Direction.OUTBOUND, PeerException.gracefulClose(), StreamEnd.GRACEFUL));
 
         assertThat(dials).containsExactly("a to b MESSAGE");
     }

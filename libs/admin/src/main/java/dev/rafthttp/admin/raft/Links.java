@@ -6,7 +6,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.error.GracefulClose;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import java.util.ArrayList;
@@ -279,7 +279,7 @@ final class Links {
 
         private void streamClosed(StreamType type, Direction direction, Throwable cause) {
             synchronized (Links.this) {
-                if (!hasFailedDial && !(cause instanceof GracefulClose)) {
+                if (!hasFailedDial && !FailureReason.GRACEFUL_CLOSE.matches(cause)) {
                     failure = cause.getMessage();
                     isDialFailure = false;
                 }

@@ -4,7 +4,8 @@ import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.concurrent.Scheduler;
 import dev.rafthttp.internal.concurrent.Scheduler.Cancellable;
 import dev.rafthttp.internal.error.CorruptFrameException;
-import dev.rafthttp.internal.error.GracefulClose;
+import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Batch;
@@ -100,7 +101,7 @@ public final class BatchReceiver {
         respond();
         long end = batch.offset() + batch.body().remaining();
         boolean isLast = batch.position() == Batch.Position.LAST;
-        if (closeCause != null && !(isLast && closeCause instanceof GracefulClose)) {
+        if (closeCause != null && !(isLast && FailureReason.GRACEFUL_CLOSE.matches(closeCause))) {
             responder.reject(RejectionReason.UNKNOWN_STREAM, "stream closed: " + closeCause.getMessage());
         } else if (batch.offset() > offset || (paused && (end > offset || isLast)) || (isLast && end != offset)) {
             responder.reject(
@@ -150,7 +151,7 @@ public final class BatchReceiver {
     private void end() {
         try {
             receiver.end();
-            closeCause = new GracefulClose();
+            closeCause = PeerException.gracefulClose();
             receiver.close(closeCause);
         } catch (CorruptFrameException e) {
             fail(e);

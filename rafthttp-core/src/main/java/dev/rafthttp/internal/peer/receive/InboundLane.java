@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.Direction;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.concurrent.Mailbox;
-import dev.rafthttp.internal.error.GracefulClose;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.node.LocalNode.Attachment;
 import dev.rafthttp.internal.peer.context.PeerEnvironment;
@@ -254,7 +254,7 @@ public final class InboundLane {
             StreamEnd end = isGraceful ? StreamEnd.GRACEFUL : abrupt;
             events.emit(new PeerEvent.StreamClosed(type, Direction.INBOUND, cause, end));
             StreamReceiver next = standby;
-            if (next != null && !next.isClosed() && cause instanceof GracefulClose) {
+            if (next != null && !next.isClosed() && FailureReason.GRACEFUL_CLOSE.matches(cause)) {
                 standby = null;
                 replaceCurrent(next);
                 closeIfStale();

@@ -12,8 +12,8 @@ import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.concurrent.Stages;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.CorruptFrameException;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.FrameTooLargeException;
-import dev.rafthttp.internal.error.GracefulClose;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.log.Failures;
@@ -407,7 +407,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
 
     /** Closes the stream. A delivery in progress may complete, but Raft receives no further messages. Thread-safe. */
     public void close(Throwable cause) {
-        close(cause, cause instanceof GracefulClose);
+        close(cause, FailureReason.GRACEFUL_CLOSE.matches(cause));
     }
 
     /**

@@ -12,7 +12,7 @@ import dev.rafthttp.internal.concurrent.Clock;
 import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.concurrent.Yielder;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.error.GracefulClose;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.peer.context.PeerEvents;
@@ -562,7 +562,7 @@ public final class OutboundStream {
      * request body.
      */
     public void responseEnded(Throwable otherwise) {
-        post(() -> listener.ended(state == State.BODY_ENDED ? new GracefulClose() : otherwise));
+        post(() -> listener.ended(state == State.BODY_ENDED ? PeerException.gracefulClose() : otherwise));
     }
 
     /** Closes the stream. Unacknowledged messages are counted as in doubt. Idempotent. */
@@ -577,7 +577,7 @@ public final class OutboundStream {
      */
     void end(Throwable cause, Runnable emit) {
         mailbox.assertCurrent();
-        boolean isFinished = state == State.BODY_ENDED && cause instanceof GracefulClose;
+        boolean isFinished = state == State.BODY_ENDED && FailureReason.GRACEFUL_CLOSE.matches(cause);
         state = State.ENDED;
         piece = null;
         frames.discard();

@@ -14,7 +14,7 @@ import dev.rafthttp.internal.concurrent.IoThread;
 import dev.rafthttp.internal.concurrent.Mailbox;
 import dev.rafthttp.internal.concurrent.WriteScheduler;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.error.GracefulClose;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.log.LogText;
@@ -320,7 +320,7 @@ public final class StreamWriter {
     private void onStreamEnded(Throwable cause) {
         mailbox.assertCurrent();
         if (current != null) {
-            endStream(cause, cause instanceof GracefulClose ? Transition.STREAM_RENEWED : loss());
+            endStream(cause, FailureReason.GRACEFUL_CLOSE.matches(cause) ? Transition.STREAM_RENEWED : loss());
             flusher.resume();
         }
     }
@@ -333,7 +333,7 @@ public final class StreamWriter {
         OutboundStream stream = Objects.requireNonNull(current);
         current = null;
         endedNanos = clock.nanoTime();
-        if (standby != null && !(cause instanceof GracefulClose)) {
+        if (standby != null && !FailureReason.GRACEFUL_CLOSE.matches(cause)) {
             // The peer may still be reading the failed stream, and would then reject messages on its successor.
             standby.endStandby(cause);
         }
@@ -573,7 +573,7 @@ public final class StreamWriter {
             apply(Transition.FINISH_REQUESTED);
         }
         if (stream.endBody()) {
-            endStream(new GracefulClose(), Transition.STREAM_RENEWED);
+            endStream(PeerException.gracefulClose(), Transition.STREAM_RENEWED);
         }
     }
 
