@@ -15,6 +15,8 @@ public enum FailureReason {
     CANCELED,
     /** This member could not send, because of its own limits, settings or data. */
     CANNOT_SEND,
+    /** The local Raft node to which a message was sent has detached. The message was not delivered. */
+    NODE_DETACHED,
     /** The peer belongs to another cluster, or is not the member that was addressed. Permanent. */
     WRONG_MEMBER,
     /** The peer's version, dialect or checksum support is incompatible with this member's. Permanent. */

@@ -33,6 +33,11 @@ public final class PeerException extends RaftTransportException {
         return new PeerException(FailureReason.GRACEFUL_CLOSE, "stream closed so that it can be reopened");
     }
 
+    public static PeerException nodeDetached() {
+        return new PeerException(
+                FailureReason.NODE_DETACHED, "the message was sent to a Raft node that has since detached");
+    }
+
     public FailureReason reason() {
         return reason;
     }

@@ -4,7 +4,6 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.internal.error.FailureReason;
-import dev.rafthttp.internal.error.NodeDetachedException;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -137,7 +136,7 @@ public enum RejectionReason {
         if (cause instanceof RejectedException rejected) {
             return Objects.requireNonNullElse(rejected.rejection().reason(), OUTCOME_UNKNOWN);
         }
-        if (cause instanceof NodeDetachedException) {
+        if (FailureReason.NODE_DETACHED.matches(cause)) {
             return NODE_DETACHED;
         }
         if (Rejection.behind(cause).filter(Rejection::isOutOfSpace).isPresent()) {

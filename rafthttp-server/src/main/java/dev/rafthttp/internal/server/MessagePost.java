@@ -5,9 +5,9 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
+import dev.rafthttp.internal.error.FailureReason;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
-import dev.rafthttp.internal.error.NodeDetachedException;
 import dev.rafthttp.internal.http.LingeringClose;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.log.Failures;
@@ -205,8 +205,6 @@ final class MessagePost implements ContentReader.Sink {
         }
         try {
             return peer.posts().deliver(post.attachment(), message);
-        } catch (NodeDetachedException e) {
-            throw new RejectedException(RejectionReason.NODE_DETACHED, String.valueOf(e.getMessage()), e);
         } catch (Exception e) {
             throw rejection(LogText.type(message), e);
         }
@@ -215,6 +213,9 @@ final class MessagePost implements ContentReader.Sink {
     private static RejectedException rejection(String type, Throwable cause) {
         if (cause instanceof RejectedException rejected && rejected.rejection().isRelayed()) {
             return rejected;
+        }
+        if (FailureReason.NODE_DETACHED.matches(cause)) {
+            return new RejectedException(RejectionReason.NODE_DETACHED, String.valueOf(cause.getMessage()), cause);
         }
         if (cause instanceof MemoryLimitException exceeded) {
             return outOfMemory(exceeded);

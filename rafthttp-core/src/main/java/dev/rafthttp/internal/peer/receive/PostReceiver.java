@@ -8,7 +8,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.concurrent.FatalErrors;
 import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.concurrent.Stages;
-import dev.rafthttp.internal.error.NodeDetachedException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;
@@ -128,12 +128,12 @@ public final class PostReceiver {
     /**
      * Returns the node to which a post or snapshot is about to be delivered.
      *
-     * @throws NodeDetachedException if that node has detached. The message has been counted as dropped
+     * @throws PeerException if that node has detached. The message has been counted as dropped
      */
     public RaftNode requireNode(Attachment attachment, Envelope posted) {
         RaftNode node = inbox.nodeOf(attachment, Lane.PIPELINE, posted);
         if (node == null) {
-            throw new NodeDetachedException();
+            throw PeerException.nodeDetached();
         }
 
         return node;

@@ -10,7 +10,7 @@ import dev.rafthttp.SnapshotProgress.State;
 import dev.rafthttp.internal.concurrent.FatalErrors;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
-import dev.rafthttp.internal.error.NodeDetachedException;
+import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.node.LocalNode.Attachment;
@@ -478,7 +478,7 @@ final class InboundUpload {
      */
     void abortIfNodeDetached() {
         if (isIncomplete() && !attachment.isAttached()) {
-            end(rejectionFor(new NodeDetachedException()), false);
+            end(rejectionFor(PeerException.nodeDetached()), false);
         }
     }
 
