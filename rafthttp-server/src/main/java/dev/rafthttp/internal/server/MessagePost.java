@@ -18,6 +18,7 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Messages;
 import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.raftpb.Message;
@@ -78,24 +79,24 @@ final class MessagePost implements ContentReader.Sink {
         try {
             body.add(chunk);
         } catch (RejectedException e) {
-            rejectEarly(e);
+            rejectEarly(e.rejection());
         } catch (MemoryLimitException e) {
             rejectEarly(outOfMemory(e));
         }
         return true;
     }
 
-    private void rejectEarly(RejectedException rejected) {
+    private void rejectEarly(Rejection rejection) {
         body.takePieces();
         charge.close();
         CompletableFuture<Void> written = new CompletableFuture<>();
-        rejections.reject(exchange, rejected.rejection(), () -> written.complete(null));
+        rejections.reject(exchange, rejection, () -> written.complete(null));
         drain = Rejections.linger(
                 exchange, environment.scheduler(), () -> written.thenRun(() -> Exchanges.complete(exchange)));
     }
 
-    private static RejectedException outOfMemory(MemoryLimitException cause) {
-        return new RejectedException(RejectionReason.POST_OUT_OF_MEMORY, cause.getMessage(), cause);
+    private static Rejection outOfMemory(MemoryLimitException cause) {
+        return Rejection.of(RejectionReason.POST_OUT_OF_MEMORY, cause.getMessage());
     }
 
     @Override
@@ -126,10 +127,11 @@ final class MessagePost implements ContentReader.Sink {
                 }
             });
         } catch (RejectedException e) {
-            reject(e);
+            reject(e.rejection());
+        } catch (MemoryLimitException e) {
+            reject(outOfMemory(e));
         } catch (Throwable e) {
-            reject(new RejectedException(
-                    RejectionReason.POST_NOT_PROCESSED, "failed to process message: " + Failures.brief(e), e));
+            reject(Rejection.of(RejectionReason.POST_NOT_PROCESSED, "failed to process message: " + Failures.brief(e)));
         }
     }
 
@@ -145,14 +147,12 @@ final class MessagePost implements ContentReader.Sink {
             return;
         }
         body.takePieces();
-        charge.close();
-        reject(new RejectedException(
-                RejectionReason.POST_UNREADABLE, "failed to read body: " + Failures.brief(cause), cause));
+        reject(Rejection.of(RejectionReason.POST_UNREADABLE, "failed to read body: " + Failures.brief(cause)));
     }
 
-    private void reject(RejectedException rejected) {
+    private void reject(Rejection rejection) {
         charge.close();
-        rejections.reject(exchange, rejected.rejection());
+        rejections.reject(exchange, rejection);
     }
 
     private Message parse() throws RejectedException {
@@ -169,8 +169,6 @@ final class MessagePost implements ContentReader.Sink {
             charge.reserve(2L * encoded.size());
             encoded = UnsafeByteOperations.unsafeWrap(encoded.toByteArray());
             return Messages.parse(encoded, environment.config().maxMessageBytes(), charge);
-        } catch (MemoryLimitException e) {
-            throw outOfMemory(e);
         } catch (FrameTooLargeException e) {
             throw new RejectedException(RejectionReason.POST_TOO_LARGE, e.getMessage(), e);
         } catch (InvalidProtocolBufferException e) {
@@ -184,12 +182,7 @@ final class MessagePost implements ContentReader.Sink {
     private CompletionStage<Void> deliver(Message message) throws RejectedException {
         Peer peer = admission.admitMessage(post, message, (HttpServletRequest) exchange.getRequest());
         Envelope envelope = new Envelope(peer.id(), Envelope.NO_GROUP, message);
-        Runnable finished;
-        try {
-            finished = peer.posts().reserve(envelope);
-        } catch (MemoryLimitException e) {
-            throw outOfMemory(e);
-        }
+        Runnable finished = peer.posts().reserve(envelope);
         try {
             return deliver(peer, message).whenComplete((done, failure) -> finished.run());
         } catch (Throwable e) {
@@ -206,25 +199,25 @@ final class MessagePost implements ContentReader.Sink {
         try {
             return peer.posts().deliver(post.attachment(), message);
         } catch (Exception e) {
-            throw rejection(LogText.type(message), e);
+            throw new RejectedException(rejection(LogText.type(message), e), e);
         }
     }
 
-    private static RejectedException rejection(String type, Throwable cause) {
+    /** Returns the rejection for a message that the node did not accept. */
+    private static Rejection rejection(String type, Throwable cause) {
         if (cause instanceof RejectedException rejected && rejected.rejection().isRelayed()) {
-            return rejected;
+            return rejected.rejection();
         }
         if (FailureReason.NODE_DETACHED.matches(cause)) {
-            return new RejectedException(RejectionReason.NODE_DETACHED, String.valueOf(cause.getMessage()), cause);
+            return Rejection.of(RejectionReason.NODE_DETACHED, String.valueOf(cause.getMessage()));
         }
         if (cause instanceof MemoryLimitException exceeded) {
             return outOfMemory(exceeded);
         }
         return cause instanceof RejectedExecutionException
-                ? new RejectedException(RejectionReason.POST_CLOSING, "Raft is closing: " + cause.getMessage(), cause)
-                : new RejectedException(
+                ? Rejection.of(RejectionReason.POST_CLOSING, "Raft is closing: " + cause.getMessage())
+                : Rejection.of(
                         RejectionReason.POST_NOT_PROCESSED,
-                        "Raft failed to process " + type + ": " + Failures.brief(cause),
-                        cause);
+                        "Raft failed to process " + type + ": " + Failures.brief(cause));
     }
 }
