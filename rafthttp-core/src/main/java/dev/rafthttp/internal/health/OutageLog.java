@@ -8,11 +8,12 @@ import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.Log;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
-import dev.rafthttp.internal.protocol.RejectedException;
+import dev.rafthttp.internal.protocol.Rejection;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -148,11 +149,11 @@ public final class OutageLog {
     }
 
     private static boolean isRejection(RaftTransportException failure) {
+        Optional<Rejection> response = Rejection.behind(failure);
+        if (response.isPresent()) {
+            return !response.get().isUnavailable();
+        }
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            if (cause instanceof RejectedException rejected
-                    && rejected.rejection().isReceived()) {
-                return !rejected.rejection().isUnavailable();
-            }
             // Treat only certificate errors and TLS alerts as rejections. Other TLS errors can also occur when a peer
             // shuts down during the handshake.
             if (cause instanceof SSLException
