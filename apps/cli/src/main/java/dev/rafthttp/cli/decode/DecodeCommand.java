@@ -3,6 +3,7 @@ package dev.rafthttp.cli.decode;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Converters;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.OptionException;
@@ -16,10 +17,8 @@ import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -144,7 +143,7 @@ public final class DecodeCommand implements Callable<Integer> {
             return 0;
         } catch (IOException | CorruptFrameException | FrameTooLargeException e) {
             text.flush();
-            err.println("rafthttp decode: cannot decode " + capture + ": " + reason(e));
+            err.println("rafthttp decode: cannot decode " + capture + ": " + Converters.reason(e));
             return 1;
         } finally {
             text.flush();
@@ -185,7 +184,7 @@ public final class DecodeCommand implements Callable<Integer> {
             }
             throw OptionException.because(RESPONSE, name, "file does not start with an HTTP response");
         } catch (IOException | InvalidPathException e) {
-            throw OptionException.because(RESPONSE, name, "cannot read file: " + reason(e));
+            throw OptionException.because(RESPONSE, name, "cannot read file: " + Converters.reason(e));
         }
     }
 
@@ -212,13 +211,6 @@ public final class DecodeCommand implements Callable<Integer> {
         } catch (IllegalStateException e) {
             throw new IOException(e.getMessage(), e);
         }
-    }
-
-    private static String reason(Exception e) {
-        if (e instanceof NoSuchFileException) {
-            return "no such file";
-        }
-        return e instanceof AccessDeniedException ? "permission denied" : String.valueOf(e.getMessage());
     }
 
     private InputStream open(String name) throws IOException {

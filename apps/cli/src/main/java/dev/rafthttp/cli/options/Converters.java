@@ -123,7 +123,7 @@ public final class Converters {
      * Describes a read failure. NoSuchFileException and AccessDeniedException need their own text, because their
      * message is only the file name.
      */
-    static String reason(IOException failure) {
+    public static String reason(Exception failure) {
         if (failure instanceof NoSuchFileException) {
             return "no such file";
         }
