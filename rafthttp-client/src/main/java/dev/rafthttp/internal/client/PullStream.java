@@ -266,11 +266,9 @@ final class PullStream implements DialedStream, InboundStream, ContentReader.Sin
         Throwable cause = closeCause.get();
         StreamReceiver receiver = accepted;
         if (receiver == null) {
-            listener.rejected(
-                    cause instanceof RaftTransportException transportError
-                            ? transportError
-                            : ResponseErrors.ofStream(
-                                    environment.config().clusterId(), peer.id(), url, result, errorBody));
+            ClusterId cluster = environment.config().clusterId();
+            listener.rejected(Failures.asTransportError(
+                    cause, () -> ResponseErrors.ofStream(cluster, peer.id(), url, result, errorBody)));
             return;
         }
         Throwable end = cause == null ? terminationCause(result) : cause;

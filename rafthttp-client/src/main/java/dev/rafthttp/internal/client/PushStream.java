@@ -240,10 +240,8 @@ final class PushStream implements DialedStream, StreamSink {
             }
             return;
         }
-        listener.rejected(
-                closeCause.get() instanceof RaftTransportException transportError
-                        ? transportError
-                        : ResponseErrors.ofStream(cluster, peer.id(), url, result, errorBody));
+        listener.rejected(Failures.asTransportError(
+                closeCause.get(), () -> ResponseErrors.ofStream(cluster, peer.id(), url, result, errorBody)));
     }
 
     @Override

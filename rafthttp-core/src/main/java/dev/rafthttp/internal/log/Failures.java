@@ -11,6 +11,7 @@ import java.nio.file.NoSuchFileException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,12 @@ public final class Failures {
         Throwable cause = failure.getCause();
         boolean isWrapped = failure instanceof CompletionException || failure instanceof ExecutionException;
         return isWrapped && cause != null ? cause(cause) : failure;
+    }
+
+    /** Returns {@code failure} if it is a {@link RaftTransportException}, and otherwise its replacement. */
+    public static RaftTransportException asTransportError(
+            @Nullable Throwable failure, Supplier<RaftTransportException> replacement) {
+        return failure instanceof RaftTransportException error ? error : replacement.get();
     }
 
     /**

@@ -388,11 +388,9 @@ public final class BatchSender implements DialedStream, StreamSink {
             post.abort.cancel();
         }
         if (stream == null) {
-            listener.rejected(
-                    cause instanceof RaftTransportException transportError
-                            ? transportError
-                            : PeerException.unreachable(
-                                    "cannot dial peer " + peer + ": " + Failures.brief(cause), cause));
+            listener.rejected(Failures.asTransportError(
+                    cause,
+                    () -> PeerException.unreachable("cannot dial peer " + peer + ": " + Failures.brief(cause), cause)));
             return;
         }
         stream.close(cause);
