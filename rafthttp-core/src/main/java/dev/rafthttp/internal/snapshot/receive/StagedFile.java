@@ -6,8 +6,6 @@ import dev.rafthttp.internal.io.SafeFiles;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
-import dev.rafthttp.internal.snapshot.receive.FileClaims.Claim;
-import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -26,9 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes a claimed file of the {@link StagingDirectory}, for every kind of transfer. It reserves the space before each
- * write, and reports a full disk as a {@link RejectedException}. The file is append-only, so its length is the offset
- * at which an upload resumes, even after a crash.
+ * A claim on a file of the {@link StagingDirectory}: the exclusive right to write or delete it, from the grant until
+ * {@link #close}. Every kind of transfer writes through this class, which reserves the space before each write, and
+ * reports a full disk as a {@link RejectedException}. The file is append-only, so its length is the offset at which an
+ * upload resumes, even after a crash.
  *
  * <p>One thread writes at a time. Any thread may read, sync, evict or close the file. Methods block unless noted
  * otherwise.
@@ -37,15 +36,25 @@ final class StagedFile {
     private static final Logger LOG = LoggerFactory.getLogger(StagedFile.class);
 
     private enum State {
-        WRITING,
-        /** The file can no longer be evicted. */
-        COMPLETE,
+        /** The file is unused, or still being written. */
+        EVICTABLE,
+        /** The file is complete, or a transfer has taken it over from this placeholder. */
+        PROTECTED,
         EVICTED
     }
 
     private final StagingDirectory directory;
-    private final Claim claim;
-    private final AtomicReference<State> state = new AtomicReference<>(State.WRITING);
+    private final Path path;
+    private final boolean isPlaceholder;
+    private final CompletionStage<?> granted;
+    private final CompletableFuture<Void> released = new CompletableFuture<>();
+    private final AtomicReference<State> state = new AtomicReference<>(State.EVICTABLE);
+
+    /** Held while the file is closed, so that a second call returns only when the space is free. */
+    private final Object closeLock = new Object();
+
+    private volatile boolean isClosing;
+    private volatile boolean isUnsized;
     private volatile @Nullable FileChannel channel;
 
     /** Whether a background sync has been submitted, but has not started. */
@@ -58,22 +67,32 @@ final class StagedFile {
     private long length;
     private long syncedLength;
     private long expectedBytes;
-    private boolean isUnsized;
 
     /** The bytes that may be written before the free space is checked again. */
     private long allowance;
 
-    StagedFile(StagingDirectory directory, Claim claim) {
+    /** @param isPlaceholder whether the claim belongs to no transfer, and only stands for an unused file */
+    StagedFile(StagingDirectory directory, Path path, CompletionStage<?> granted, boolean isPlaceholder) {
         this.directory = directory;
-        this.claim = claim;
+        this.path = path;
+        this.granted = granted;
+        this.isPlaceholder = isPlaceholder;
     }
 
     Path path() {
-        return claim.file();
+        return path;
     }
 
-    Claim claim() {
-        return claim;
+    boolean isPlaceholder() {
+        return isPlaceholder;
+    }
+
+    CompletionStage<?> granted() {
+        return granted;
+    }
+
+    CompletableFuture<Void> released() {
+        return released;
     }
 
     long length() {
@@ -83,9 +102,9 @@ final class StagedFile {
     /** Opens the file for appending. If that creates it, only its owner can read it. */
     void open() throws IOException {
         explaining(() -> {
-            SafeFiles.createDirectories(path().toAbsolutePath().resolveSibling(""));
+            SafeFiles.createDirectories(path.toAbsolutePath().resolveSibling(""));
             channel = SafeFiles.openPrivate(
-                    path(), StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+                    path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
             length = channel().size();
             channel().position(length);
         });
@@ -97,9 +116,6 @@ final class StagedFile {
         explaining(() -> allowance = directory.reserve(this, expectedBytes, 0));
         open();
         isUnsized = expectedBytes == 0;
-        if (isUnsized) {
-            directory.addUnsized(this);
-        }
     }
 
     /** Reserves the space that the open file still needs to reach a length. */
@@ -123,7 +139,7 @@ final class StagedFile {
                 }
             }
         });
-        claim.consume(count);
+        directory.consume(this, count);
     }
 
     /** Fills a buffer with the bytes at a position, and returns it ready for reading. */
@@ -148,7 +164,7 @@ final class StagedFile {
 
     /** Opens the complete file again, for reading. */
     void reopen() throws IOException {
-        channel = FileChannel.open(path());
+        channel = FileChannel.open(path);
     }
 
     /** Returns whether a stride has been written since the last background sync began. Does not block. */
@@ -195,7 +211,7 @@ final class StagedFile {
     /** Durably renames the synced file and truncates it. The old name remains claimed until {@link #close}. */
     void moveTo(Path target, long newLength) throws IOException {
         explaining(() -> {
-            SafeFiles.rename(path(), target);
+            SafeFiles.rename(path, target);
             channel().truncate(newLength);
             sync();
             channel().close();
@@ -204,43 +220,73 @@ final class StagedFile {
 
     /** Protects the data from eviction, and releases the unused part of the reservation. Does not block. */
     void complete() throws RejectedException {
-        if (state.compareAndExchange(State.WRITING, State.COMPLETE) == State.EVICTED) {
+        if (!protect()) {
             throw evicted();
         }
-        directory.removeUnsized(this);
-        claim.releaseReservation();
+        releaseReservation();
     }
 
-    /** Deletes the file to make room for an older snapshot, unless it is complete. The writer's next call fails. */
+    /** Releases the reserved space that will never be written. Does not block. */
+    void releaseReservation() {
+        directory.consume(this, Long.MAX_VALUE);
+    }
+
+    /** Gives up a placeholder's file to a transfer. Returns false for any other claim, or after an eviction. */
+    boolean takeOver() {
+        return isPlaceholder && protect();
+    }
+
+    private boolean protect() {
+        return state.compareAndExchange(State.EVICTABLE, State.PROTECTED) != State.EVICTED;
+    }
+
+    /** Returns whether the file is incomplete and its final size is unknown. Does not block. */
+    boolean isGrowingUnsized() {
+        return isUnsized && state.get() != State.PROTECTED;
+    }
+
+    /** Deletes the file to make room, unless it is protected. The next call of its writer, if any, fails. */
     void evict() {
-        if (state.compareAndExchange(State.WRITING, State.EVICTED) != State.COMPLETE) {
+        if (state.compareAndExchange(State.EVICTABLE, State.EVICTED) != State.PROTECTED) {
             close(true);
         }
-        directory.removeUnsized(this);
+    }
+
+    /** Announces that {@link #close} will follow as soon as the disk allows. Does not block. */
+    void beginClosing() {
+        isClosing = true;
+    }
+
+    boolean isClosing() {
+        return isClosing || state.get() == State.EVICTED;
     }
 
     /**
-     * Closes the file and releases its claim, which must have been granted. May be repeated only for a temporary file,
-     * because the next upload reuses the name of a partial one.
+     * Closes the file and releases the claim, which must have been granted. Idempotent.
      *
      * @param deletes whether to delete the file even if it has content
      */
     void close(boolean deletes) {
-        claim.beginClosing();
-        // A second call must not release the claim while the first one is still deleting.
-        synchronized (claim) {
+        beginClosing();
+        synchronized (closeLock) {
+            if (released.isDone()) {
+                return;
+            }
+            boolean isKept = false;
             FileChannel open = channel;
-            Closeable release = () -> directory.release(claim);
-            try (release;
-                    open) {
-                if (deletes || (Files.exists(path()) && Files.size(path()) == 0)) {
-                    Files.deleteIfExists(path());
+            try (open) {
+                isKept = !deletes && Files.exists(path) && Files.size(path) > 0;
+                if (!isKept) {
+                    Files.deleteIfExists(path);
                 }
             } catch (IOException | RuntimeException e) {
-                LOG.warn("cannot clean up {}: {}", path(), Failures.brief(e));
+                // The next listing of the directory finds the file again.
+                LOG.warn("cannot clean up {}: {}", path, Failures.brief(e));
+            } finally {
+                directory.release(this, isKept);
+                released.complete(null);
             }
         }
-        directory.removeUnsized(this);
     }
 
     private void explaining(DiskWork work) throws IOException {
@@ -257,7 +303,7 @@ final class StagedFile {
             return evicted();
         }
         // WIRE: use etcd's text for a full disk. A sender recognizes it even in a response whose status is not 507.
-        return SafeFiles.isOutOfSpace(failure, path())
+        return SafeFiles.isOutOfSpace(failure, path)
                 ? RejectedException.explained(
                         RejectionReason.INSUFFICIENT_STORAGE,
                         "no space left on device (" + Failures.brief(failure) + ")")

@@ -178,7 +178,7 @@ public final class StagedSnapshot {
 
     /** Announces that {@link #discard} will follow, so that an upload may wait for the space. Does not block. */
     void beginDiscarding() {
-        file.claim().beginClosing();
+        file.beginClosing();
     }
 
     /** Deletes the file, unless the receiver has moved it. Idempotent. */

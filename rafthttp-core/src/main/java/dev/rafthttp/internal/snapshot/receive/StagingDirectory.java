@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.snapshot.receive;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.concurrent.FatalErrors;
 import dev.rafthttp.internal.concurrent.Interrupts;
@@ -9,9 +10,6 @@ import dev.rafthttp.internal.protocol.RejectedException;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.internal.snapshot.SnapshotLimits;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
-import dev.rafthttp.internal.snapshot.receive.FileClaims.Claim;
-import dev.rafthttp.internal.snapshot.receive.FileClaims.Reclaimable;
-import dev.rafthttp.internal.snapshot.receive.FileClaims.Unused;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
@@ -22,10 +20,13 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Deque;
+import java.util.HashSet;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -33,14 +34,12 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,13 +48,17 @@ import org.jspecify.annotations.Nullable;
  * deleted when it expires, when its space is needed, or when another upload of its group is complete. The transports of a relay
  * share one instance.
  *
+ * <p>Each file is <em>claimed</em> by one {@link StagedFile} at a time, and only that object writes or deletes it. Disk
+ * access therefore needs no shared lock, and delays only the file's next claim. An unused file has a placeholder claim,
+ * which a transfer can take over or evict.
+ *
  * <p>A transfer reserves space before it writes. It never waits for the space of a running transfer, because two
  * sidecars that send each other snapshots could then wait forever.
  *
  * <p>The directory may also hold thousands of the node's own snapshots. It is therefore listed only by the periodic
- * cleanup and when space is short, and {@link FileClaims} remembers the unused files in between.
+ * cleanup and when space is short, and the unused files are remembered in between.
  *
- * <p>Thread-safe. Methods block unless noted otherwise, but never while they hold a lock.
+ * <p>Thread-safe. Methods block unless noted otherwise, but never while they hold the directory's lock.
  */
 public final class StagingDirectory {
     /**
@@ -77,11 +80,13 @@ public final class StagingDirectory {
     private static final int GROUP = 2;
 
     private final SnapshotReceiver receiver;
-    private final FileClaims claims = new FileClaims();
     private volatile boolean isListed;
 
-    /** The files of unknown size that are being written, oldest first. */
-    private final Deque<StagedFile> unsized = new ConcurrentLinkedDeque<>();
+    /** The claims that have not been released, oldest first, with the bytes that each has reserved but not written. */
+    @GuardedBy("this") private final Map<StagedFile, Long> claims = new LinkedHashMap<>();
+
+    /** The total of all reserved bytes that have been written. It only grows. */
+    @GuardedBy("this") private long writtenBytes;
 
     private final AtomicReference<@Nullable Shortage> shortage = new AtomicReference<>();
 
@@ -92,6 +97,8 @@ public final class StagingDirectory {
      * @param neededBytes the size of the reservation that failed
      */
     public record Shortage(long nanoTime, long neededBytes, long availableBytes) {}
+
+    private record Unused(StagedFile file, long bytes, Instant modified) {}
 
     public StagingDirectory(SnapshotReceiver receiver) {
         this.receiver = receiver;
@@ -120,7 +127,7 @@ public final class StagingDirectory {
 
     /** Returns the {@linkplain SnapshotReceiver#freeBytes free space} that no transfer has reserved. */
     public long availableBytes() throws IOException {
-        long reserved = claims.reservedBytes();
+        long reserved = reservedBytes();
         return Math.max(0, freeBytes() - reserved);
     }
 
@@ -142,7 +149,7 @@ public final class StagingDirectory {
 
     /** Returns a new temporary file, which the caller must discard. It is not created yet, and never resumed. */
     public StagedSnapshot stage() throws IOException {
-        return new StagedSnapshot(this, receiver, claim(root().resolve(temporaryName())));
+        return new StagedSnapshot(this, receiver, claim(root().resolve(PREFIX + UUID.randomUUID() + TEMPORARY_SUFFIX)));
     }
 
     /**
@@ -156,46 +163,81 @@ public final class StagingDirectory {
         return root().resolve(name);
     }
 
-    private static String temporaryName() {
-        return PREFIX + UUID.randomUUID() + TEMPORARY_SUFFIX;
+    // Claims.
+
+    /** Claims a file, which the caller must close. The claim is granted after all earlier ones. Does not block. */
+    synchronized StagedFile claim(Path path) {
+        CompletionStage<?> granted = CompletableFuture.completedStage(path);
+        for (StagedFile earlier : claimsOn(path::equals)) {
+            if (earlier.takeOver()) {
+                claims.remove(earlier);
+            } else {
+                granted = earlier.released();
+            }
+        }
+        StagedFile file = new StagedFile(this, path, granted, false);
+        claims.put(file, 0L);
+        return file;
     }
 
-    /** Claims a file, which the caller must close. Does not block; see {@link FileClaims#claim}. */
-    StagedFile claim(Path file) {
-        return new StagedFile(this, claims.claim(file));
-    }
-
-    /** Releases a granted claim, even if this method throws. A file that still exists becomes unused. */
-    void release(Claim claim) throws IOException {
-        Unused remains = null;
-        try {
-            remains = examine(claim.file()).orElse(null);
-        } finally {
-            claim.release(remains);
+    /**
+     * Removes a claim and its reservation. Does not block.
+     *
+     * @param isKept whether the file remains on disk, and so becomes unused
+     */
+    synchronized void release(StagedFile file, boolean isKept) {
+        claims.remove(file);
+        if (isKept) {
+            addUnused(file.path());
         }
     }
 
-    private static Optional<Unused> examine(Path file) throws IOException {
-        try {
-            BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class);
-            return Optional.of(
-                    new Unused(file, found.size(), found.lastModifiedTime().toInstant()));
-        } catch (NoSuchFileException e) {
-            return Optional.empty();
+    /** Gives a file a placeholder claim, unless it is claimed already. */
+    private synchronized void addUnused(Path path) {
+        if (claimsOn(path::equals).isEmpty()) {
+            claims.put(new StagedFile(this, path, CompletableFuture.completedStage(path), true), 0L);
         }
     }
 
-    /** Deletes expired partial files, and temporary files left by a crash. */
-    public void deleteExpired(Instant now) throws IOException {
-        list();
-        delete(unused().filter(found ->
-                isTemporary(found.file()) || found.modified().plus(MAX_AGE).isBefore(now)));
+    private synchronized List<StagedFile> claimsOn(Predicate<Path> paths) {
+        return claims.keySet().stream().filter(file -> paths.test(file.path())).toList();
+    }
+
+    /**
+     * Returns the claims that will be released as soon as the disk allows. That excludes a claim that is queued behind
+     * a running transfer, which happens when two members of a relay receive the same snapshot from one sender. A
+     * transfer that waited for such a claim might be waiting for itself.
+     */
+    private List<StagedFile> closing(Predicate<Path> paths) {
+        Set<Path> inUse = new HashSet<>();
+        List<StagedFile> closing = new ArrayList<>();
+        for (StagedFile file : claimsOn(paths)) {
+            if (!file.isClosing()) {
+                inUse.add(file.path());
+            } else if (!inUse.contains(file.path())) {
+                closing.add(file);
+            }
+        }
+        return closing;
     }
 
     /** Returns a stage that completes when the group's ended uploads have released their files. Does not block. */
     CompletionStage<?> closed(long group) {
-        return CompletableFuture.allOf(releases(
-                claims.reclaimable().closing().stream().filter(claim -> isPartial(claim.file(), GROUP, group))));
+        return CompletableFuture.allOf(closing(path -> isPartial(path, GROUP, group)).stream()
+                .map(StagedFile::released)
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    // Unused files.
+
+    /** Deletes expired partial files, and temporary files left by a crash. */
+    public void deleteExpired(Instant now) throws IOException {
+        list();
+        for (Unused found : unused(path -> true)) {
+            if (isTemporary(found.file.path()) || found.modified.plus(MAX_AGE).isBefore(now)) {
+                found.file.evict();
+            }
+        }
     }
 
     /** Deletes a group's partial files that no upload is using, and temporary files left by a crash. */
@@ -203,28 +245,47 @@ public final class StagingDirectory {
         if (!isListed) {
             list();
         }
-        Predicate<Path> isAbandoned = file -> isTemporary(file) || isPartial(file, GROUP, group);
-        while (true) {
-            Reclaimable files = claims.reclaimable();
-            List<Unused> unused = files.unused().stream()
-                    .filter(found -> isAbandoned.test(found.file()))
-                    .toList();
-            CompletableFuture<?>[] cleaned =
-                    releases(files.cleaning().stream().filter(claim -> isAbandoned.test(claim.file())));
-            if (unused.isEmpty() && cleaned.length == 0) {
-                return;
-            }
-            delete(unused.stream());
-            CompletableFuture.allOf(cleaned).join();
-        }
+        unused(path -> isTemporary(path) || isPartial(path, GROUP, group)).forEach(found -> found.file.evict());
     }
 
     /** Deletes a sender's oldest partial files if it has too many. */
     void deleteExcess(MemberId sender) throws IOException {
-        delete(unused().filter(found -> isPartial(found.file(), SENDER, sender.value()))
-                .sorted(Comparator.comparing(Unused::modified).reversed())
-                .skip(SnapshotLimits.MAX_PER_GROUP));
+        List<Unused> own = unused(path -> isPartial(path, SENDER, sender.value()));
+        own.subList(0, Math.max(0, own.size() - SnapshotLimits.MAX_PER_GROUP)).forEach(found -> found.file.evict());
     }
+
+    /** Returns the matching unused files, oldest first. Waits for those that another thread is deleting. */
+    private List<Unused> unused(Predicate<Path> paths) throws IOException {
+        List<Unused> unused = new ArrayList<>();
+        for (StagedFile file : claimsOn(paths)) {
+            if (file.isPlaceholder()) {
+                // Evicting a missing file removes its placeholder, or waits until a running deletion frees its space.
+                examine(file.path())
+                        .map(found -> new Unused(
+                                file, found.size(), found.lastModifiedTime().toInstant()))
+                        .ifPresentOrElse(unused::add, file::evict);
+            }
+        }
+        unused.sort(Comparator.comparing(Unused::modified));
+        return unused;
+    }
+
+    /** Finds the unused files that an earlier process has left. */
+    private void list() throws IOException {
+        Set<Path> files = new TreeSet<>();
+        if (!Files.notExists(root())) {
+            try (DirectoryStream<Path> found = Files.newDirectoryStream(
+                    root(), file -> isTemporary(file) || nameOf(file).matches())) {
+                found.forEach(files::add);
+            } catch (DirectoryIteratorException e) {
+                throw e.getCause();
+            }
+        }
+        files.forEach(this::addUnused);
+        isListed = true;
+    }
+
+    // Space.
 
     /**
      * Reserves space for the next bytes of a file, and reclaims space if necessary. If the bytes are reserved already,
@@ -239,31 +300,27 @@ public final class StagingDirectory {
     long reserve(StagedFile file, long bytes, long spareBytes) throws IOException {
         SafeFiles.createDirectories(root());
         long needed = bytes < 0 ? Long.MAX_VALUE : bytes;
-        long free = reserveIfFree(file.claim(), needed, spareBytes);
+        long free = reserveIfFree(file, needed, spareBytes);
         if (free < needed) {
             list();
         }
         while (free < needed) {
-            // Measure last, so that a file that is deleted in between cannot be missing from both figures.
             List<StagedFile> younger = youngerUnsized(file);
-            Reclaimable files = claims.reclaimable();
-            free = reserveIfFree(file.claim(), needed, spareBytes);
+            // Only an upload can wait for a closing file, because it needs no thread to wait.
+            long closingBytes = nameOf(file.path()).matches() ? closingBytes() : 0;
+            List<Unused> unused = unused(path -> true);
+            // Measure last, so that a file that is deleted meanwhile counts as reclaimable, as free, or as both.
+            free = reserveIfFree(file, needed, spareBytes);
             if (free >= needed) {
                 break;
             }
-            long available =
-                    free + files.unused().stream().mapToLong(Unused::bytes).sum();
-            long missing = needed - available;
-            if (missing <= 0) {
-                delete(files.unused().stream().limit(1));
-            } else if (mayFree(files.cleaning().stream(), missing)) {
-                CompletableFuture.anyOf(releases(files.cleaning().stream())).join();
+            long available = free + unused.stream().mapToLong(Unused::bytes).sum();
+            if (available >= needed) {
+                unused.get(0).file.evict();
             } else if (!younger.isEmpty()) {
                 // The oldest snapshot of unknown size wins. Otherwise they could all fail half written.
                 younger.get(younger.size() - 1).evict();
-            } else if (nameOf(file.path()).matches()
-                    && mayFree(Stream.concat(files.cleaning().stream(), files.closing().stream()), missing)) {
-                // Only an upload can wait for a closing file, because it needs no thread to wait.
+            } else if (closingBytes >= needed - available) {
                 throw RejectedException.explained(
                         RejectionReason.SNAPSHOTS_TOO_MANY, "waiting for the disk space of an ended transfer");
             } else {
@@ -274,7 +331,7 @@ public final class StagingDirectory {
                                 + available + " available");
             }
         }
-        return Math.min(file.claim().reservation(), Math.min(free, STRIDE_BYTES));
+        return Math.min(reservation(file), Math.min(free, STRIDE_BYTES));
     }
 
     /** Returns whether a rejected reservation may succeed once the file of an ended transfer has been closed. */
@@ -282,72 +339,88 @@ public final class StagingDirectory {
         return rejected.rejection().reason() == RejectionReason.SNAPSHOTS_TOO_MANY;
     }
 
-    /** Registers a file of unknown size, which older ones may evict. Does not block. */
-    void addUnsized(StagedFile file) {
-        unsized.add(file);
-    }
-
-    /** Does not block. */
-    void removeUnsized(StagedFile file) {
-        unsized.remove(file);
-    }
-
-    /** Returns the files of unknown size that were created after this one. Empty if its own size is known. */
+    /** Returns the incomplete files of unknown size that were claimed after this one. Empty if its own size is known. */
     private List<StagedFile> youngerUnsized(StagedFile file) {
-        return unsized.stream().dropWhile(other -> !other.equals(file)).skip(1).toList();
-    }
-
-    /** Measures the free space, and then calls {@link Claim#reserve}. */
-    private long reserveIfFree(Claim claim, long bytes, long spareBytes) throws IOException {
-        while (true) {
-            long written = claims.writtenBytes();
-            long available = claim.reserve(bytes, spareBytes, freeBytes(), written);
-            // Bytes that were written during the measurement may have been counted twice. Measure again if that
-            // matters.
-            if (available >= bytes || claims.writtenBytes() - written < bytes - available) {
-                return available;
-            }
-        }
+        return claimsOn(path -> true).stream()
+                .filter(StagedFile::isGrowingUnsized)
+                .dropWhile(other -> !other.equals(file))
+                .skip(1)
+                .toList();
     }
 
     /**
-     * Returns whether releasing the claims could free this many bytes. A file that was deleted or renamed, but is not
-     * closed yet, cannot be measured, and is assumed to be large enough.
+     * Returns the space that the closing files occupy or have reserved. A file that was deleted or renamed, but is not
+     * closed yet, cannot be measured, and is assumed to be large enough for any snapshot.
      */
-    private static boolean mayFree(Stream<Claim> ending, long bytes) throws IOException {
-        long missing = bytes;
-        for (Claim claim : ending.toList()) {
-            missing -= claim.reservation();
-            missing -= examine(claim.file()).map(Unused::bytes).orElse(missing);
-            if (missing <= 0) {
-                return true;
+    private long closingBytes() throws IOException {
+        long bytes = 0;
+        for (StagedFile file : closing(path -> true)) {
+            bytes += reservation(file);
+            Optional<BasicFileAttributes> found = examine(file.path());
+            if (found.isEmpty()) {
+                return Long.MAX_VALUE;
             }
+            bytes += found.get().size();
         }
-        return false;
+        return bytes;
     }
 
-    private static CompletableFuture<?>[] releases(Stream<Claim> claims) {
-        return claims.map(Claim::released).toArray(CompletableFuture<?>[]::new);
+    /**
+     * Measures the free space, and raises a file's reservation to {@code bytes} if they are available.
+     *
+     * @param spareBytes reserved in addition, but at most a quarter of the space that remains
+     * @return the space that is available to the file, including its own reservation
+     */
+    private long reserveIfFree(StagedFile file, long bytes, long spareBytes) throws IOException {
+        while (true) {
+            long writtenBefore = writtenBytes();
+            long free = freeBytes();
+            synchronized (this) {
+                Long own = claims.get(file);
+                if (own == null || bytes <= own) {
+                    return free;
+                }
+                // The measurement may or may not include the bytes that were written while it ran.
+                long uncertain = writtenBytes - writtenBefore;
+                long available = Math.max(0, free - (reservedBytes() - own) - uncertain);
+                if (available >= bytes) {
+                    claims.put(file, bytes + Math.min(spareBytes, (available - bytes) / 4));
+                    return available;
+                }
+                // Measure again only if those bytes could make the difference.
+                if (uncertain < bytes - available) {
+                    return available;
+                }
+            }
+        }
     }
 
-    /** Updates the unused files from the directory, which an earlier process or other code may have changed. */
-    private void list() throws IOException {
-        Set<Path> files = unused().map(Unused::file).collect(Collectors.toCollection(TreeSet::new));
-        if (!Files.notExists(root())) {
-            try (DirectoryStream<Path> found = Files.newDirectoryStream(
-                    root(), file -> isTemporary(file) || nameOf(file).matches())) {
-                found.forEach(files::add);
-            } catch (DirectoryIteratorException e) {
-                throw e.getCause();
-            }
+    /** Lowers a file's reservation by bytes that it has written, or will never write. Does not block. */
+    synchronized void consume(StagedFile file, long bytes) {
+        long reserved = reservation(file);
+        long consumed = Math.min(bytes, reserved);
+        claims.replace(file, reserved - consumed);
+        writtenBytes += consumed;
+    }
+
+    private synchronized long reservation(StagedFile file) {
+        return claims.getOrDefault(file, 0L);
+    }
+
+    private synchronized long reservedBytes() {
+        return claims.values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    private synchronized long writtenBytes() {
+        return writtenBytes;
+    }
+
+    private static Optional<BasicFileAttributes> examine(Path file) throws IOException {
+        try {
+            return Optional.of(Files.readAttributes(file, BasicFileAttributes.class));
+        } catch (NoSuchFileException e) {
+            return Optional.empty();
         }
-        for (Path file : files) {
-            Optional<Claim> claim = claims.claimForCleaning(file);
-            if (claim.isPresent()) {
-                release(claim.get());
-            }
-        }
-        isListed = true;
     }
 
     private static boolean isTemporary(Path file) {
@@ -363,23 +436,5 @@ public final class StagingDirectory {
     private static boolean isPartial(Path file, int field, long value) {
         Matcher name = nameOf(file);
         return name.matches() && HexFormat.fromHexDigitsToLong(name.group(field)) == value;
-    }
-
-    private Stream<Unused> unused() {
-        return claims.reclaimable().unused().stream();
-    }
-
-    /** Deletes those of the files that are still unused. */
-    private void delete(Stream<Unused> files) throws IOException {
-        for (Unused found : files.toList()) {
-            Optional<Claim> claim = claims.claimForCleaning(found.file());
-            if (claim.isPresent()) {
-                try {
-                    Files.deleteIfExists(found.file());
-                } finally {
-                    release(claim.get());
-                }
-            }
-        }
     }
 }

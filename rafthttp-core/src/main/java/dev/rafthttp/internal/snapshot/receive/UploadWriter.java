@@ -19,7 +19,6 @@ import dev.rafthttp.internal.snapshot.UploadDigest;
 import dev.rafthttp.internal.snapshot.UploadRequest.Complete;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.internal.snapshot.UploadRequest.PartData;
-import dev.rafthttp.internal.snapshot.receive.FileClaims.Claim;
 import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.spi.Compression;
 import java.io.IOException;
@@ -30,7 +29,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -54,7 +52,6 @@ final class UploadWriter {
     private final Peer sender;
     private final SnapshotMeter meter;
     private final Consumer<Throwable> onFailure;
-    private final AtomicBoolean isClosed = new AtomicBoolean();
 
     /** Whether the writer has failed, has verified the content, or is being closed. It then only closes the file. */
     private volatile boolean isStopped;
@@ -123,8 +120,7 @@ final class UploadWriter {
 
     /** Accepts an offer as soon as the file's previous user has released it, and reserves the remaining space. */
     void accept(Offer offer, Consumer<Accepted> then) {
-        file.claim()
-                .granted()
+        file.granted()
                 .thenRun(() -> execute(() -> {
                     closePart();
                     id = "";
@@ -322,26 +318,26 @@ final class UploadWriter {
     }
 
     /**
-     * Skips the work that has not begun, and closes the file. Only the first call has an effect.
+     * Skips the work that has not begun, and closes the file. Only the first call has an effect. Calls must not
+     * overlap.
      *
      * @param deletes whether to delete the file even if it has content
      * @return a stage that completes when the file has been released
      */
     CompletionStage<Void> close(boolean deletes) {
-        Claim claim = file.claim();
-        if (isClosed.getAndSet(true)) {
-            return claim.released();
+        if (file.isClosing()) {
+            return file.released();
         }
         isStopped = true;
-        claim.beginClosing();
-        claim.granted()
+        file.beginClosing();
+        file.granted()
                 .thenRun(() -> disk.execute(() -> {
                     closePart();
                     // Nothing more is written, so the next upload need not wait for the sync to get the unused space.
-                    claim.releaseReservation();
+                    file.releaseReservation();
                     // Closing a file would block until its sync returns, and so occupy a second thread.
                     sync.thenRun(() -> disk.execute(() -> file.close(deletes)));
                 }));
-        return claim.released();
+        return file.released();
     }
 }
