@@ -21,7 +21,8 @@ abstract class DialFixture {
     final Reports reports = new Reports();
     final LogLines log;
     final ScriptedPeer peer;
-    SendingTransport manager = new SendingTransport(config().build(), reports);
+    final PeerManagers managers = new PeerManagers();
+    PeerManager manager;
 
     DialFixture(Class<?> logging) throws IOException {
         this(logging.getName());
@@ -34,14 +35,14 @@ abstract class DialFixture {
 
     @AfterEach
     void close() {
-        manager.close();
+        managers.close();
         peer.close();
         log.close();
     }
 
     /** Starts the transport with one peer at the given URLs. */
     void start(TestConfig config, URI... urls) {
-        manager = Transports.started(config, reports, urls);
+        manager = managers.started(config, reports, urls);
     }
 
     /** Returns an error response formatted like those of etcd 3.4.23, including the trailing newline. */

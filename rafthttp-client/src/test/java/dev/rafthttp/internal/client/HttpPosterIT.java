@@ -39,7 +39,8 @@ class HttpPosterIT {
 
     private final Reports reports = new Reports();
     private final ScriptedPeer peer;
-    private SendingTransport manager = new SendingTransport(config().build(), reports);
+    private final PeerManagers managers = new PeerManagers();
+    private PeerManager manager;
 
     HttpPosterIT() throws IOException {
         peer = ScriptedPeer.listening();
@@ -47,12 +48,12 @@ class HttpPosterIT {
 
     @AfterEach
     void close() {
-        manager.close();
+        managers.close();
         peer.close();
     }
 
     private void start(TestConfig config, URI... urls) {
-        manager = new SendingTransport(config.build(), reports);
+        manager = managers.create(config, reports);
         manager.addPeer(REMOTE, List.of(urls), Dialect.ETCD);
         manager.start();
     }
@@ -64,7 +65,7 @@ class HttpPosterIT {
             bodies.add(Message.parseFrom(headers.readBody(in)));
             out.write(ReceivedHeaders.ascii(NO_CONTENT));
         });
-        manager = Transports.started(config(), reports, peer.url());
+        manager = managers.started(config(), reports, peer.url());
 
         manager.send(snapshot(7));
 
@@ -151,7 +152,7 @@ class HttpPosterIT {
 
     @Test
     void shouldCountMessageAsDroppedWhenConnectFails() {
-        manager = Transports.started(config(), reports, NOWHERE);
+        manager = managers.started(config(), reports, NOWHERE);
 
         manager.send(snapshot(1));
 
@@ -209,7 +210,7 @@ class HttpPosterIT {
     private void assertOnly(SnapshotStatus status) {
         await().until(() -> !reports.snapshots().isEmpty());
         // Close the transport first, so that no further snapshot status can be reported after the assertion.
-        manager.close();
+        managers.close();
         assertThat(reports.snapshots()).containsExactly(status);
     }
 }

@@ -44,8 +44,9 @@ class KeyLimitIT {
             try (ScriptedPeer peer = ScriptedPeer.listening(
                                     TlsMaterial.load(tls).newContext().getServerSocketFactory())
                             .writeStreams(Transports.LOCAL.toString());
-                    SendingTransport manager = Transports.started(
-                            Transports.pullConfig().tls(tls).peerUrls(List.of()), raft, peer.url())) {
+                    PeerManagers managers = new PeerManagers()) {
+                PeerManager manager =
+                        managers.started(Transports.pullConfig().tls(tls).peerUrls(List.of()), raft, peer.url());
                 ScriptedResponse first = peer.awaitResponse(Lane.MESSAGE);
 
                 first.send(ScriptedResponse.frames(Lane.MESSAGE, List.of(large)));

@@ -21,18 +21,17 @@ class ManyPeersIT {
     private final RecordingCallback raft = new RecordingCallback();
     private final TransportRuntime runtime = new TransportRuntime(config().build(), raft, List.of(), RelayHooks.NONE);
     private final QueuedThreadPool pool = (QueuedThreadPool) runtime.threads();
-    private final SendingTransport manager = new SendingTransport(runtime);
+    private final PeerManagers managers = new PeerManagers();
+    private final PeerManager manager = managers.create(runtime);
 
     @BeforeEach
     void start() {
-        runtime.start();
         manager.start();
     }
 
     @AfterEach
     void close() {
-        manager.close();
-        runtime.close();
+        managers.close();
     }
 
     @Test

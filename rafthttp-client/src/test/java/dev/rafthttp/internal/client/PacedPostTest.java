@@ -30,8 +30,9 @@ class PacedPostTest {
         out.write(
                 ReceivedHeaders.ascii("HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: c1\r\nConnection: close\r\n\r\n"));
     });
-    private final SendingTransport transport =
-            Transports.started(Transports.config().snapshotRate(SnapshotRateLimiter.MIN_RATE), reports, peer.url());
+    private final PeerManagers managers = new PeerManagers();
+    private final PeerManager transport =
+            managers.started(Transports.config().snapshotRate(SnapshotRateLimiter.MIN_RATE), reports, peer.url());
 
     PacedPostTest() throws IOException {}
 
@@ -45,7 +46,7 @@ class PacedPostTest {
 
     @AfterEach
     void close() {
-        transport.close();
+        managers.close();
         peer.close();
     }
 

@@ -22,7 +22,8 @@ class PeerManagerLockTest {
     private static final MemberId OTHER = MemberId.parse("c3");
 
     private final List<String> outcomes = new CopyOnWriteArrayList<>();
-    private final SendingTransport manager = new SendingTransport(config().build(), new Reports(), id -> event -> {
+    private final PeerManagers managers = new PeerManagers();
+    private final PeerManager manager = managers.create(config(), new Reports(), id -> event -> {
         if (event instanceof PeerEvent.Dropped) {
             outcomes.add(addOnAnotherThread());
         }
@@ -30,7 +31,7 @@ class PeerManagerLockTest {
 
     @AfterEach
     void close() {
-        manager.close();
+        managers.close();
     }
 
     private String addOnAnotherThread() {
@@ -46,12 +47,12 @@ class PeerManagerLockTest {
     }
 
     private enum Change {
-        REMOVE_ONE(manager -> manager.removePeer(REMOTE)),
-        CLOSE(SendingTransport::close);
+        REMOVE_ONE(test -> test.manager.removePeer(REMOTE)),
+        CLOSE(test -> test.managers.close());
 
-        private final Consumer<SendingTransport> change;
+        private final Consumer<PeerManagerLockTest> change;
 
-        Change(Consumer<SendingTransport> change) {
+        Change(Consumer<PeerManagerLockTest> change) {
             this.change = change;
         }
     }
@@ -62,7 +63,7 @@ class PeerManagerLockTest {
         manager.addPeer(REMOTE, List.of(NOWHERE));
         manager.send(heartbeat(1));
 
-        change.change.accept(manager);
+        change.change.accept(this);
 
         assertThat(outcomes).containsExactly("added");
     }

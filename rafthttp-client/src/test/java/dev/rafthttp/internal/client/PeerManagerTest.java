@@ -26,6 +26,7 @@ import dev.rafthttp.PeerStatus;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.TestConfig;
+import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -61,7 +62,8 @@ class PeerManagerTest {
         }
     };
     private final ScriptedPeer peer;
-    private SendingTransport manager = new SendingTransport(config().build(), reports, metrics);
+    private final PeerManagers managers = new PeerManagers();
+    private PeerManager manager = managers.create(config(), reports, metrics);
 
     PeerManagerTest() throws IOException {
         peer = ScriptedPeer.listening();
@@ -69,12 +71,12 @@ class PeerManagerTest {
 
     @AfterEach
     void close() {
-        manager.close();
+        managers.close();
         peer.close();
     }
 
     private void configure(TestConfig config) {
-        manager = new SendingTransport(config.build(), reports, metrics);
+        manager = managers.create(config, reports, metrics);
     }
 
     private void startWithPeer() {
@@ -141,7 +143,7 @@ class PeerManagerTest {
         manager.addPeer(REMOTE, List.of(peer.url()));
         manager.addRemote(OTHER, List.of(peer.url()));
 
-        manager.close();
+        managers.close();
 
         assertThat(peer.accepted()).isZero();
     }
@@ -157,8 +159,8 @@ class PeerManagerTest {
         await().untilAsserted(() -> assertThat(manager.activePeers()).isEqualTo(1));
         assertThat(manager.activeSince(REMOTE)).isPresent();
         assertThat(manager.activeSince(OTHER)).isEmpty();
-        assertThat(manager.peers().find(REMOTE)).isPresent();
-        assertThat(manager.peers().isRunning()).isTrue();
+        assertThat(manager.registry().find(REMOTE)).isPresent();
+        assertThat(manager.registry().isRunning()).isTrue();
     }
 
     @Test
@@ -229,7 +231,7 @@ class PeerManagerTest {
     @Test
     void shouldKeepPeerAndLogNothingWhenUrlsAreUnchanged() {
         manager.addPeer(REMOTE, List.of(peer.url()));
-        Object before = manager.peers().require(REMOTE);
+        Object before = manager.registry().find(REMOTE).orElseThrow();
         try (LogLines log = LogLines.of(PeerTable.class)) {
             manager.setPeers(Map.of(REMOTE, List.of(peer.url())));
             manager.updatePeer(REMOTE, List.of(peer.url()));
@@ -237,7 +239,7 @@ class PeerManagerTest {
 
             assertThat(log.texts()).containsExactly("updated the URLs of peer b2 to [" + NOWHERE + "]");
         }
-        assertThat(manager.peers().require(REMOTE)).isSameAs(before);
+        assertThat(manager.registry().find(REMOTE).orElseThrow()).isSameAs(before);
     }
 
     @Test
@@ -264,7 +266,7 @@ class PeerManagerTest {
     @Test
     void shouldIgnorePeerSetAfterClose() {
         manager.addPeer(REMOTE, List.of(NOWHERE));
-        manager.close();
+        managers.close();
 
         manager.setPeers(Map.of(OTHER, List.of(NOWHERE)));
 
@@ -361,8 +363,8 @@ class PeerManagerTest {
     void shouldNotAddRemovedPeerAsRemote() {
         manager.removePeer(OTHER);
 
-        manager.peers().registerRemote(REMOTE, List.of(NOWHERE), Dialect.PUSH, false);
-        manager.peers().registerRemote(OTHER, List.of(NOWHERE), Dialect.PUSH, false);
+        manager.registry().registerRemote(REMOTE, List.of(NOWHERE), Dialect.PUSH, false);
+        manager.registry().registerRemote(OTHER, List.of(NOWHERE), Dialect.PUSH, false);
 
         assertThat(manager.status().peers()).extracting(PeerStatus::id).containsExactly(REMOTE);
     }
@@ -372,7 +374,7 @@ class PeerManagerTest {
         manager.setPeers(Map.of(REMOTE, List.of(NOWHERE), OTHER, List.of(NOWHERE)));
         manager.setPeers(Map.of(REMOTE, List.of(NOWHERE)));
 
-        manager.peers().registerRemote(OTHER, List.of(NOWHERE), Dialect.PUSH, false);
+        manager.registry().registerRemote(OTHER, List.of(NOWHERE), Dialect.PUSH, false);
 
         assertThat(manager.status().peers())
                 .extracting(PeerStatus::id, PeerStatus::remote)
@@ -384,13 +386,13 @@ class PeerManagerTest {
         List<Object> policyCalls = new ArrayList<>();
         configure(config().remotes((id, urls) -> policyCalls.add(List.of(id, urls)) && id.equals(REMOTE), 16));
 
-        manager.peers()
+        manager.registry()
                 .registerRemote(
                         REMOTE,
                         List.of(URI.create("http://10.0.0.2:2380"), URI.create("http://10.0.0.3:2380")),
                         Dialect.PUSH,
                         false);
-        manager.peers().registerRemote(OTHER, List.of(URI.create("http://10.0.0.4:2380")), Dialect.PUSH, false);
+        manager.registry().registerRemote(OTHER, List.of(URI.create("http://10.0.0.4:2380")), Dialect.PUSH, false);
 
         List<URI> urls = List.of(URI.create("http://10.0.0.2:2380"), URI.create("http://10.0.0.3:2380"));
         assertThat(policyCalls)
@@ -408,8 +410,8 @@ class PeerManagerTest {
         configure(config().remotes((id, urls) -> policyCalls.add(id), 16));
         manager.addPeer(REMOTE, List.of(NOWHERE));
 
-        manager.peers().registerRemote(REMOTE, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
-        manager.peers().registerRemote(LOCAL, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
+        manager.registry().registerRemote(REMOTE, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
+        manager.registry().registerRemote(LOCAL, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
 
         assertThat(policyCalls).isEmpty();
         assertThat(manager.status().peers()).hasSize(1);
@@ -421,7 +423,7 @@ class PeerManagerTest {
         manager.addRemote(OTHER, List.of(NOWHERE));
 
         for (long id = 1; id <= 10; id++) {
-            manager.peers()
+            manager.registry()
                     .registerRemote(new MemberId(id), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
         }
 
@@ -431,18 +433,18 @@ class PeerManagerTest {
     @Test
     void shouldFreeRemoteSlotWhenRemoteIsRemovedOrPromoted() {
         configure(config().remotes((id, urls) -> true, 2));
-        manager.peers()
+        manager.registry()
                 .registerRemote(new MemberId(1), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
-        manager.peers()
+        manager.registry()
                 .registerRemote(new MemberId(2), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
 
         manager.removePeer(new MemberId(1));
         manager.addPeer(new MemberId(2), List.of(NOWHERE));
-        manager.peers()
+        manager.registry()
                 .registerRemote(new MemberId(3), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
-        manager.peers()
+        manager.registry()
                 .registerRemote(new MemberId(4), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
-        manager.peers()
+        manager.registry()
                 .registerRemote(new MemberId(5), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
 
         assertThat(manager.status().peers())
@@ -459,20 +461,24 @@ class PeerManagerTest {
                                 .join(),
                         16));
 
-        manager.peers().registerRemote(REMOTE, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
+        manager.registry().registerRemote(REMOTE, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
 
-        assertThat(manager.peers().find(REMOTE)).isPresent();
+        assertThat(manager.registry().find(REMOTE)).isPresent();
     }
 
     @Test
     void shouldRejectStartWhenAlreadyStartedOrClosed() {
+        TransportRuntime runtime = Transports.runtime(config().build());
+        manager = managers.create(runtime);
         manager.start();
-        assertThatIllegalStateException().isThrownBy(manager::start).withMessageContaining("already started");
-        assertThat(manager.peers().isRunning()).isTrue();
+        assertThatIllegalStateException().isThrownBy(runtime::start).withMessageContaining("already started");
+        assertThatIllegalStateException().isThrownBy(manager::start);
+        assertThat(manager.registry().isRunning()).isTrue();
 
-        manager.close();
-        assertThatIllegalStateException().isThrownBy(manager::start).withMessageContaining("already closed");
-        assertThat(manager.peers().isRunning()).isFalse();
+        managers.close();
+        assertThatIllegalStateException().isThrownBy(runtime::start).withMessageContaining("already closed");
+        assertThatIllegalStateException().isThrownBy(manager::start);
+        assertThat(manager.registry().isRunning()).isFalse();
     }
 
     @Test
@@ -511,7 +517,7 @@ class PeerManagerTest {
     @Test
     void shouldDropMessagesAndFailSnapshotsAfterClose() {
         startAttached();
-        manager.close();
+        managers.close();
         int unreachable = reports.unreachable().size();
 
         manager.send(heartbeat(1));
@@ -539,7 +545,7 @@ class PeerManagerTest {
         }
         await().until(() -> lane(manager, Lane.PIPELINE).sent() == 3);
 
-        manager.close();
+        managers.close();
 
         assertThat(reports.snapshots()).hasSize(20).containsOnly(SnapshotStatus.FAILURE);
     }
@@ -547,30 +553,29 @@ class PeerManagerTest {
     @Test
     void shouldKeepRemoteThatRegistersWhileItIsAddedAsPeer() {
         List<URI> urls = List.of(Transports.NOWHERE);
-        try (SendingTransport transport = Transports.started(config(), new Reports(), Transports.NOWHERE)) {
-            PeerTable table = transport.peers();
-            MemberId id = new MemberId(7);
-            for (int round = 0; round < 300; round++) {
-                CompletableFuture<Void> added = CompletableFuture.runAsync(() -> transport.addPeer(id, urls));
-                table.registerRemote(id, urls, Dialect.PUSH, false);
-                Peer sender = table.require(id);
-                added.join();
+        manager = managers.started(config(), reports, Transports.NOWHERE);
+        PeerTable table = (PeerTable) manager.registry();
+        MemberId id = new MemberId(7);
+        for (int round = 0; round < 300; round++) {
+            CompletableFuture<Void> added = CompletableFuture.runAsync(() -> manager.addPeer(id, urls));
+            table.registerRemote(id, urls, Dialect.PUSH, false);
+            Peer sender = table.require(id);
+            added.join();
 
-                assertThat(table.require(id)).isSameAs(sender);
-                transport.setPeers(Map.of());
-            }
+            assertThat(table.require(id)).isSameAs(sender);
+            manager.setPeers(Map.of());
         }
     }
 
     @Test
     void shouldTolerateMembershipChangesAfterClose() {
         startAttached();
-        manager.close();
+        managers.close();
 
-        manager.close();
+        managers.close();
         manager.addPeer(OTHER, List.of(NOWHERE));
         manager.addRemote(OTHER, List.of(NOWHERE));
-        manager.peers().registerRemote(OTHER, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
+        manager.registry().registerRemote(OTHER, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH, false);
         manager.removePeer(REMOTE);
 
         assertThat(manager.status().peers()).isEmpty();
@@ -586,7 +591,7 @@ class PeerManagerTest {
         manager.send(snapshot(1));
         await().until(() -> peer.open() == 3);
 
-        assertThat(CompletableFuture.runAsync(manager::close)).succeedsWithin(Duration.ofMinutes(1));
+        assertThat(CompletableFuture.runAsync(managers::close)).succeedsWithin(Duration.ofMinutes(1));
 
         await().until(() -> peer.open() == 0);
     }
@@ -609,7 +614,7 @@ class PeerManagerTest {
         manager.send(large);
         await().until(() -> lane(manager, Lane.MESSAGE).sent() == 1);
 
-        assertThat(CompletableFuture.runAsync(manager::close)).succeedsWithin(Duration.ofMinutes(1));
+        assertThat(CompletableFuture.runAsync(managers::close)).succeedsWithin(Duration.ofMinutes(1));
 
         assertThat(lane(manager, Lane.MESSAGE).inDoubt()).isEqualTo(1);
     }
@@ -620,7 +625,7 @@ class PeerManagerTest {
         for (int cycle = 0; cycle < 10; cycle++) {
             configure(config());
             startAttached();
-            manager.close();
+            managers.close();
         }
 
         await().untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet())

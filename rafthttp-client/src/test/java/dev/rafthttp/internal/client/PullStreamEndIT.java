@@ -44,7 +44,8 @@ class PullStreamEndIT {
     private final LogLines log = LogLines.named("dev.rafthttp.internal.health.PeerLog");
     private final LogLines outages = LogLines.named(DialFixture.OUTAGE_LOG);
     private final ScriptedPeer peer;
-    private SendingTransport manager = new SendingTransport(pullConfig().build(), raft);
+    private final PeerManagers managers = new PeerManagers();
+    private PeerManager manager;
 
     PullStreamEndIT() throws IOException {
         peer = ScriptedPeer.listening().writeStreams(LOCAL.toString());
@@ -52,14 +53,14 @@ class PullStreamEndIT {
 
     @AfterEach
     void close() {
-        manager.close();
+        managers.close();
         peer.close();
         log.close();
         outages.close();
     }
 
     private void start(TestConfig config) {
-        manager = Transports.started(config, raft, peer.url());
+        manager = managers.started(config, raft, peer.url());
     }
 
     private static byte[] frames(Lane lane, Message... messages) {
@@ -338,7 +339,7 @@ class PullStreamEndIT {
         response.send(heartbeats(1));
         awaitHeld();
 
-        assertThat(CompletableFuture.runAsync(manager::close)).succeedsWithin(Duration.ofMinutes(1));
+        assertThat(CompletableFuture.runAsync(managers::close)).succeedsWithin(Duration.ofMinutes(1));
 
         await().until(response::isClosed);
     }

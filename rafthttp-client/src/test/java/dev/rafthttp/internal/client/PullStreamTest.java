@@ -59,7 +59,8 @@ class PullStreamTest {
 
     private final RecordingCallback raft = new RecordingCallback();
     private final ScriptedPeer peer;
-    private SendingTransport manager = new SendingTransport(pullConfig().build(), raft);
+    private final PeerManagers managers = new PeerManagers();
+    private PeerManager manager;
 
     PullStreamTest() throws IOException {
         peer = ScriptedPeer.listening().writeStreams(LOCAL.toString());
@@ -67,12 +68,12 @@ class PullStreamTest {
 
     @AfterEach
     void close() {
-        manager.close();
+        managers.close();
         peer.close();
     }
 
     private void start(TestConfig config) {
-        manager = Transports.started(config, raft, peer.url());
+        manager = managers.started(config, raft, peer.url());
     }
 
     private static byte[] frames(Lane lane, Message... messages) {
@@ -90,7 +91,8 @@ class PullStreamTest {
         peer.awaitResponse(Lane.MSGAPP);
         peer.awaitResponse(Lane.MESSAGE);
 
-        int maxMessageBytes = manager.peers().all().get(0).streams().ownLimits().maxMessageBytes();
+        int maxMessageBytes =
+                manager.registry().all().get(0).streams().ownLimits().maxMessageBytes();
         for (String request : List.of(PULL_MSGAPP, PULL_MESSAGE)) {
             assertThat(peer.requests(request))
                     .singleElement()
@@ -115,11 +117,10 @@ class PullStreamTest {
         Random random = new Random(seed);
         MemberId reader = new MemberId(GoldenStream.READER);
         peer.writeStreams(reader.toString());
-        manager = new SendingTransport(
+        manager = managers.create(
                 TestConfig.withLongTimeouts(reader, new ClusterId(0xc1))
                         .peerDialect(Dialect.ETCD)
-                        .pullStreams(Timeouts.LONG, Duration.ofMillis(10))
-                        .build(),
+                        .pullStreams(Timeouts.LONG, Duration.ofMillis(10)),
                 raft);
         manager.addPeer(new MemberId(GoldenStream.WRITER), List.of(peer.url()));
         manager.start();

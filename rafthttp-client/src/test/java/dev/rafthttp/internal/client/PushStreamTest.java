@@ -33,7 +33,8 @@ import org.junit.jupiter.api.Test;
 class PushStreamTest {
     private final Reports reports = new Reports();
     private final ScriptedPeer peer;
-    private SendingTransport manager = new SendingTransport(config().build(), reports);
+    private final PeerManagers managers = new PeerManagers();
+    private PeerManager manager;
 
     PushStreamTest() throws IOException {
         peer = ScriptedPeer.accepting();
@@ -41,12 +42,12 @@ class PushStreamTest {
 
     @AfterEach
     void close() {
-        manager.close();
+        managers.close();
         peer.close();
     }
 
     private void start(TestConfig config) {
-        manager = Transports.started(config, reports, peer.url());
+        manager = managers.started(config, reports, peer.url());
     }
 
     @Test
@@ -293,7 +294,7 @@ class PushStreamTest {
 
     @Test
     void shouldDialWhenSchemeIsUppercase() {
-        manager = Transports.started(
+        manager = managers.started(
                 config().peerUrls(List.of(URI.create("HTTP://10.0.0.1:2380"))),
                 reports,
                 URI.create("HTTP://" + peer.url().getAuthority()));

@@ -189,7 +189,7 @@ class RejectedEtcdDialIT extends DialFixture {
 
             other.awaitResponse(Lane.MESSAGE);
             other.awaitResponse(Lane.MSGAPP);
-            manager.close();
+            managers.close();
         }
     }
 

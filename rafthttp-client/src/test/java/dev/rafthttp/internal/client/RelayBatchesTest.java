@@ -25,20 +25,19 @@ class RelayBatchesTest {
     private final ScriptedPeer peer;
     private final TransportRuntime runtime =
             new TransportRuntime(Transports.config().build(), new RecordingCallback(), List.of(hooks), hooks);
-    private final SendingTransport manager = new SendingTransport(runtime);
+    private final PeerManagers managers = new PeerManagers();
+    private final PeerManager manager = managers.create(runtime);
 
     RelayBatchesTest() throws IOException {
         peer = ScriptedPeer.listening()
                 .respond(STREAM_MESSAGE, "HTTP/1.1 411 Length Required\r\nContent-Length: 0\r\n\r\n");
         manager.addPeer(REMOTE, List.of(peer.url()));
-        runtime.start();
         manager.start();
     }
 
     @AfterEach
     void close() {
-        manager.close();
-        runtime.close();
+        managers.close();
         peer.close();
     }
 

@@ -36,19 +36,18 @@ class RelayDialTest {
     private final RecordingCallback raft = new RecordingCallback();
     private final ScriptedPeer peer;
     private final TransportRuntime runtime = new TransportRuntime(pullConfig().build(), raft, List.of(hooks), hooks);
-    private final SendingTransport manager = new SendingTransport(runtime);
+    private final PeerManagers managers = new PeerManagers();
+    private final PeerManager manager = managers.create(runtime);
 
     RelayDialTest() throws IOException {
         peer = ScriptedPeer.listening().writeStreams(LOCAL.toString());
         manager.addPeer(REMOTE, List.of(peer.url()));
-        runtime.start();
         manager.start();
     }
 
     @AfterEach
     void close() {
-        manager.close();
-        runtime.close();
+        managers.close();
         peer.close();
     }
 

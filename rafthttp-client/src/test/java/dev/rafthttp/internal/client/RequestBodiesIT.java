@@ -39,7 +39,8 @@ class RequestBodiesIT {
     void shouldNotRetainLargeMessageInIdleStream() throws Exception {
         TestConfig withoutHeartbeats = Transports.config().linkHeartbeatInterval(Duration.ofHours(1));
         try (ScriptedPeer peer = ScriptedPeer.accepting();
-                SendingTransport transport = Transports.started(withoutHeartbeats, new Reports(), peer.url())) {
+                PeerManagers managers = new PeerManagers()) {
+            PeerManager transport = managers.started(withoutHeartbeats, new Reports(), peer.url());
             ScriptedStream stream = peer.awaitStream(Lane.MESSAGE);
 
             Reference<byte[]> data = sendEndingInData(transport);
@@ -49,7 +50,7 @@ class RequestBodiesIT {
         }
     }
 
-    private static Reference<byte[]> sendEndingInData(SendingTransport transport) {
+    private static Reference<byte[]> sendEndingInData(PeerManager transport) {
         byte[] data = new byte[3 << 20];
         transport.send(Transports.heartbeat(1).toBuilder()
                 .setContext(UnsafeByteOperations.unsafeWrap(data))

@@ -24,12 +24,12 @@ class RequiredChecksumsTest extends DialFixture {
 
     @Test
     void shouldRejectPeerWithEtcdDialect() {
-        manager = new SendingTransport(config().checksums(Checksums.ON).build(), reports);
+        manager = managers.create(config().checksums(Checksums.ON), reports);
 
         assertThatThrownBy(() -> manager.addPeer(REMOTE, List.of(peer.url()), Dialect.ETCD))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("cannot add peer b2: checksums are required, but etcd's dialect does not support them");
-        assertThat(manager.peers().all()).isEmpty();
+        assertThat(manager.registry().all()).isEmpty();
     }
 
     @Test

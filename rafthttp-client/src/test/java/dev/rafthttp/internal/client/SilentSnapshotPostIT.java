@@ -31,14 +31,15 @@ class SilentSnapshotPostIT {
     });
     private final TestConfig config =
             Transports.config().readTimeout(READ_TIMEOUT).snapshotTimeout(Duration.ofHours(1));
-    private SendingTransport transport = new SendingTransport(config.build(), reports);
+    private final PeerManagers managers = new PeerManagers();
+    private PeerManager transport;
 
     SilentSnapshotPostIT() throws IOException {}
 
     @AfterEach
     void close() {
         mayRespond.release();
-        transport.close();
+        managers.close();
         peer.close();
     }
 
@@ -88,7 +89,7 @@ class SilentSnapshotPostIT {
     }
 
     private void connect(TestConfig settings) {
-        transport = Transports.started(settings, reports, peer.url());
+        transport = managers.started(settings, reports, peer.url());
         await().until(() -> Transports.lane(transport, Lane.MSGAPP).attached()
                 && Transports.lane(transport, Lane.MESSAGE).attached());
     }
@@ -99,7 +100,7 @@ class SilentSnapshotPostIT {
     }
 
     private void announce(Incarnation incarnation) {
-        var identity = transport.peers().find(REMOTE).orElseThrow().identity();
+        var identity = transport.registry().find(REMOTE).orElseThrow().identity();
         identity.incarnationAnnounced(incarnation);
         await().until(() -> incarnation.equals(identity.incarnation()));
     }

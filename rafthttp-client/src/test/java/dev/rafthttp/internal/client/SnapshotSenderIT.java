@@ -71,7 +71,8 @@ class SnapshotSenderIT {
     private final Queue<ChunkedBody> bodies = new ConcurrentLinkedQueue<>();
     private final CountDownLatch released = new CountDownLatch(1);
     private final ScriptedPeer peer;
-    private SendingTransport manager = new SendingTransport(config().build(), reports);
+    private final PeerManagers managers = new PeerManagers();
+    private PeerManager manager;
 
     SnapshotSenderIT() throws IOException {
         peer = ScriptedPeer.listening();
@@ -80,12 +81,12 @@ class SnapshotSenderIT {
     @AfterEach
     void close() {
         released.countDown();
-        manager.close();
+        managers.close();
         peer.close();
     }
 
     private void start(TestConfig config) {
-        manager = Transports.started(config, reports, peer.url());
+        manager = managers.started(config, reports, peer.url());
     }
 
     /** Makes the peer read the whole body and then send the given response. */
@@ -134,7 +135,7 @@ class SnapshotSenderIT {
 
     private void expectReported(SnapshotStatus... statuses) {
         await().until(() -> reports.snapshots().size() >= statuses.length);
-        manager.close();
+        managers.close();
         assertThat(reports.snapshots()).containsExactly(statuses);
     }
 
@@ -175,8 +176,7 @@ class SnapshotSenderIT {
         };
         TestSnapshotData snapshotData = TestSnapshotData.of(10);
         try (TransportRuntime runtime = new TransportRuntime(config().build(), reports, List.of(), hooks)) {
-            runtime.start();
-            manager = new SendingTransport(runtime);
+            manager = managers.create(runtime);
             manager.addPeer(REMOTE, List.of(peer.url()));
             manager.start();
 
@@ -201,7 +201,7 @@ class SnapshotSenderIT {
 
     @Test
     void shouldCountSnapshotAsDroppedWhenConnectFails() throws Exception {
-        manager = Transports.started(config(), reports, NOWHERE);
+        manager = managers.started(config(), reports, NOWHERE);
 
         failureOf(send(snapshot(1), new ByteArrayInputStream(new byte[10]), 10));
 
@@ -220,7 +220,7 @@ class SnapshotSenderIT {
         Message message = Message.parseFrom(Arrays.copyOfRange(golden, Long.BYTES, end)).toBuilder()
                 .build();
         respond(NO_CONTENT);
-        manager = new SendingTransport(config().build(), reports);
+        manager = managers.create(config(), reports);
         manager.addPeer(new MemberId(message.getTo()), List.of(peer.url()));
         manager.start();
 
@@ -359,7 +359,7 @@ class SnapshotSenderIT {
 
     @Test
     void shouldFailWhenConnectionIsRefused() throws Exception {
-        manager = Transports.started(config(), reports, NOWHERE);
+        manager = managers.started(config(), reports, NOWHERE);
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
         assertThat(failureOf(send(snapshot(1), snapshotData, HUGE))).matches(FailureReason.UNREACHABLE::matches);
@@ -456,7 +456,7 @@ class SnapshotSenderIT {
         CompletionStage<Void> outcome = send(snapshot(1), snapshotData, HUGE);
         await().until(() -> snapshotData.position() > 0);
 
-        manager.close();
+        managers.close();
 
         assertThat(failureOf(outcome)).hasMessage("peer b2 was removed, or the transport was closed");
         assertThat(snapshotData.isClosed()).isTrue();
@@ -498,7 +498,7 @@ class SnapshotSenderIT {
             outcome.handle((done, failure) -> null).toCompletableFuture().get(1, TimeUnit.MINUTES);
             assertThat(snapshotData.isClosed()).isTrue();
         }
-        manager.close();
+        managers.close();
         assertThat(reports.snapshots()).hasSize(snapshots);
     }
 
@@ -574,7 +574,7 @@ class SnapshotSenderIT {
         assertThat(failureOf(send(snapshot(1), early, HUGE)))
                 .hasMessage("cannot send snapshot to peer b2: transport is not running");
         await().until(() -> reports.snapshots().size() == 1);
-        manager.close();
+        managers.close();
         assertThat(failureOf(send(snapshot(1), late, HUGE)))
                 .hasMessageEndingWith("peer b2: it has been removed or closed");
 

@@ -7,7 +7,6 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.config.TransportConfig;
@@ -51,24 +50,17 @@ final class Transports {
         return config().peerDialect(Dialect.ETCD).pullStreams(Timeouts.LONG, Duration.ofMillis(10));
     }
 
-    static SendingTransport started(TestConfig config, RaftCallback reports, URI... urls) {
-        SendingTransport manager = new SendingTransport(config.build(), reports);
-        manager.addPeer(REMOTE, List.of(urls));
-        manager.start();
-        return manager;
-    }
-
     /** Returns a new, unstarted runtime. */
     static TransportRuntime runtime(TransportConfig config) {
         return new TransportRuntime(config, new RecordingCallback(), List.of(), RelayHooks.NONE);
     }
 
-    static PeerStatus peer(SendingTransport transport) {
-        return transport.status().peers().get(0);
+    static PeerStatus peer(PeerManager manager) {
+        return manager.status().peers().get(0);
     }
 
-    static LaneStatus lane(SendingTransport transport, Lane lane) {
-        return Objects.requireNonNull(peer(transport).lanes().get(lane));
+    static LaneStatus lane(PeerManager manager, Lane lane) {
+        return Objects.requireNonNull(peer(manager).lanes().get(lane));
     }
 
     static Message heartbeat(long commit) {
