@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.internal.error.PeerException;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the ordering of close, release and complete. */
@@ -13,17 +12,11 @@ class StreamConnectionTest {
     private static final Throwable CAUSE = PeerException.unreachable("no byte");
 
     private final List<String> events = new ArrayList<>();
-    private final ReceivingMember member = new ReceivingMember();
     private Runnable whileClosing = () -> {};
     private final StreamConnection connection = new StreamConnection(() -> {
         whileClosing.run();
         events.add("closed");
     });
-
-    @AfterEach
-    void close() {
-        member.close();
-    }
 
     private void complete() {
         connection.complete(() -> events.add("completed"));
