@@ -63,18 +63,18 @@ class BatchPostTest {
         assertThat(outcome(Request.batch(frame.length + ping.length, 0).with(Protocol.POSITION, "last")))
                 .isEqualTo("204 1 0 1");
 
-        assertThat(member.processed).containsExactly(frames.message(1));
+        assertThat(member.raft.processed()).containsExactly(frames.message(1));
         assertThat(post(frame.length + ping.length, frame)).isEqualTo("409 no such stream");
     }
 
     @Test
     void shouldRespondWith202WhenRaftAppliesBackpressure() throws IOException {
-        member.backpressure.holdWhen(message -> true);
+        member.raft.backpressure().holdWhen(message -> true);
         assertThat(post(0, frame)).isEqualTo("202 0 0 0");
-        await().until(() -> member.backpressure.held() == 1);
+        await().until(() -> member.raft.backpressure().held() == 1);
         assertThat(post(frame.length)).isEqualTo("202 0 0 0");
 
-        member.backpressure.release();
+        member.raft.backpressure().release();
 
         await().until(() -> post(frame.length).equals("204 1 0 0"));
     }
@@ -156,15 +156,15 @@ class BatchPostTest {
                 ReceivingMember receiver = new ReceivingMember(
                         builder -> builder.acknowledgements(Duration.ofMillis(100), Duration.ofSeconds(30)));
                 DialingPeer peer = new DialingPeer(receiver.url())) {
-            receiver.backpressure.holdWhen(message -> true);
+            receiver.raft.backpressure().holdWhen(message -> true);
             peer.send(Request.firstBatch().bytes());
             assertThat(peer.readResponse().status()).isEqualTo(204);
             peer.send(Request.batch(0, frame.length).bytes());
             peer.send(frame);
-            await().until(() -> receiver.backpressure.held() == 1);
+            await().until(() -> receiver.raft.backpressure().held() == 1);
 
             receiver.closeServer();
-            receiver.backpressure.release();
+            receiver.raft.backpressure().release();
 
             await().during(Duration.ofMillis(200)).until(errors::texts, List::isEmpty);
         }

@@ -74,7 +74,7 @@ class ChecksumTest {
         assertThat(post("md5=:AAAA:", body)).isEqualTo(204);
 
         PeerStatus peer = member.all().get(0).status();
-        assertThat(member.processed).containsExactly(frames.message(1), frames.message(1));
+        assertThat(member.raft.processed()).containsExactly(frames.message(1), frames.message(1));
         assertThat(Objects.requireNonNull(peer.lanes().get(Lane.PIPELINE))
                         .encoding()
                         .checksumMismatches())
@@ -96,14 +96,14 @@ class ChecksumTest {
             Request plain =
                     new Request("POST", Protocol.PIPELINE_PATH).with("Content-Length", Integer.toString(body.length));
             assertThat(DialingPeer.exchange(strict, plain, body).status()).isEqualTo(412);
-            assertThat(strict.processed).isEmpty();
+            assertThat(strict.raft.processed()).isEmpty();
             await().untilAsserted(() -> assertThat(log.warnings())
                     .anyMatch(line -> line.contains("does not include the required checksums")));
 
             assertThat(openBatches(strict, Protocol.CRC32C_OPTIONAL)).isIn(202, 204);
             String digest = UploadHeaders.crc32c(List.of(ByteBuffer.wrap(body)));
             assertThat(post(strict, digest, body)).isEqualTo(204);
-            assertThat(strict.processed).containsExactly(frames.message(1));
+            assertThat(strict.raft.processed()).containsExactly(frames.message(1));
         }
     }
 
@@ -144,6 +144,6 @@ class ChecksumTest {
                         .encoding()
                         .checksumMismatches())
                 .isOne();
-        assertThat(member.processed).containsExactly(frames.message(1));
+        assertThat(member.raft.processed()).containsExactly(frames.message(1));
     }
 }

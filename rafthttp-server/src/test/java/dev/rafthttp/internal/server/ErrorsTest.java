@@ -83,14 +83,14 @@ class ErrorsTest {
     @ParameterizedTest
     @EnumSource
     void shouldRespondWith500WhenRaftThrowsError(Failure failure) throws Exception {
-        member.raft = message -> {
+        member.raft.onProcess(message -> {
             throw failure.get();
-        };
+        });
 
         assertThat(DialingPeer.exchange(member, Request.post(VOTE.length), VOTE).status())
                 .isEqualTo(500);
 
-        member.raft = message -> {};
+        member.raft.onProcess(message -> {});
         assertWorks();
     }
 
@@ -111,16 +111,16 @@ class ErrorsTest {
 
     @Test
     void shouldCloseStreamWhenRaftThrowsFatalError() throws Exception {
-        member.raft = message -> {
+        member.raft.onProcess(message -> {
             throw Failure.MEMORY.get();
-        };
+        });
         try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(new Frames(StreamType.MESSAGE).of(Frames.message(MessageType.MsgVote, 7)));
 
             assertThat(peer.isAborted()).isTrue();
         }
 
-        member.raft = message -> {};
+        member.raft.onProcess(message -> {});
         assertWorks();
     }
 

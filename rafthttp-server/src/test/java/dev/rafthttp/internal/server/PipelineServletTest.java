@@ -71,14 +71,14 @@ class PipelineServletTest {
                 rejection(
                         "removed",
                         post(),
-                        m -> m.removed.add(ReceivingMember.PEER),
+                        m -> m.raft.remove(ReceivingMember.PEER),
                         BODY,
                         403,
                         "cannot process message from removed member"),
                 rejection(
                         "message of a removed member",
                         post().without(Protocol.SERVER_FROM),
-                        m -> m.removed.add(ReceivingMember.PEER),
+                        m -> m.raft.remove(ReceivingMember.PEER),
                         BODY,
                         403,
                         "cannot process message from removed member"),
@@ -105,7 +105,7 @@ class PipelineServletTest {
                 rejection(
                         "forwarded for a removed member",
                         Request.post(forwarded(9).length),
-                        m -> m.removed.add(new MemberId(9)),
+                        m -> m.raft.remove(new MemberId(9)),
                         forwarded(9),
                         404,
                         "invalid from"),
@@ -120,18 +120,18 @@ class PipelineServletTest {
                 rejection(
                         "Raft failed",
                         post(),
-                        m -> m.raft = message -> {
+                        m -> m.raft.onProcess(message -> {
                             throw new IllegalStateException("no leader");
-                        },
+                        }),
                         BODY,
                         500,
                         "error processing raft message"),
                 rejection(
                         "Raft is closing",
                         post(),
-                        m -> m.raft = message -> {
+                        m -> m.raft.onProcess(message -> {
                             throw new RejectedExecutionException("closed");
-                        },
+                        }),
                         BODY,
                         503,
                         "member is shutting down"));
@@ -194,19 +194,19 @@ class PipelineServletTest {
         assertThat(response.header("X-Content-Type-Options")).isEqualTo("nosniff");
         assertThat(response.header("Allow")).isEqualTo(status == 405 ? "POST" : null);
         assertThat(response.header("X-Etcd-Cluster-ID")).isEqualTo(status == 405 ? null : "cafe");
-        assertThat(member.processed).isEmpty();
+        assertThat(member.raft.processed()).isEmpty();
     }
 
     @Test
     void shouldWarnWhenRaftFailsButNotWhenItShutsDown() throws Exception {
         try (LogLines log = LogLines.of(Rejections.class)) {
-            member.raft = message -> {
+            member.raft.onProcess(message -> {
                 throw new RejectedExecutionException("closed");
-            };
+            });
             assertThat(DialingPeer.exchange(member, post(), BODY).status()).isEqualTo(503);
-            member.raft = message -> {
+            member.raft.onProcess(message -> {
                 throw new IllegalStateException("no leader");
-            };
+            });
             assertThat(DialingPeer.exchange(member, post(), BODY).status()).isEqualTo(500);
 
             assertThat(log.warnings()).singleElement().asString().contains("no leader");
@@ -221,7 +221,8 @@ class PipelineServletTest {
                 .build()
                 .toByteArray();
         AtomicReference<List<StackTraceElement>> stack = new AtomicReference<>(List.of());
-        member.raft = message -> stack.set(List.of(Thread.currentThread().getStackTrace()));
+        member.raft.onProcess(
+                message -> stack.set(List.of(Thread.currentThread().getStackTrace())));
         try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(Request.post(body.length).bytes());
             peer.send(Arrays.copyOf(body, body.length - 1));
@@ -279,7 +280,7 @@ class PipelineServletTest {
         Response response = DialingPeer.exchange(member, Request.post(LIMIT), body);
 
         assertThat(response.status()).isEqualTo(413);
-        assertThat(member.processed).isEmpty();
+        assertThat(member.raft.processed()).isEmpty();
         assertThat(member.received.usedBytes()).isZero();
     }
 
@@ -311,7 +312,7 @@ class PipelineServletTest {
 
         assertThat(response.status()).isEqualTo(204);
         assertThat(response.header("X-Etcd-Cluster-ID")).isEqualTo("cafe");
-        assertThat(member.processed).containsExactly(VOTE);
+        assertThat(member.raft.processed()).containsExactly(VOTE);
         assertThat(member.peers.get(ReceivingMember.PEER).status().received()).isEqualTo(1);
     }
 
@@ -321,8 +322,8 @@ class PipelineServletTest {
 
         assertThat(DialingPeer.exchange(member, Request.post(body.length), body).status())
                 .isEqualTo(204);
-        assertThat(member.processed).hasSize(1);
-        assertThat(member.senders).containsExactly(ReceivingMember.PEER);
+        assertThat(member.raft.processed()).hasSize(1);
+        assertThat(member.raft.senders()).containsExactly(ReceivingMember.PEER);
     }
 
     @Test
@@ -337,62 +338,62 @@ class PipelineServletTest {
             peer.send(BODY);
             assertThat(peer.readResponse().status()).isEqualTo(204);
         }
-        assertThat(member.processed).containsExactly(VOTE);
+        assertThat(member.raft.processed()).containsExactly(VOTE);
         assertThat(member.dropped()).containsExactly(Map.entry(DropReason.TO_MISMATCH, 1L));
     }
 
     @Test
     void shouldRejectRepeatWhileOriginalWaitsForRaft() throws Exception {
         Request post = post().with(Protocol.INCARNATION, "a").with(Protocol.SEQUENCE, "1");
-        member.backpressure.holdWhen(message -> true);
+        member.raft.backpressure().holdWhen(message -> true);
         try (DialingPeer original = new DialingPeer(member.url());
                 DialingPeer repeat = new DialingPeer(member.url())) {
             original.send(post.bytes());
             original.send(BODY);
-            await().until(() -> member.backpressure.held() == 1);
+            await().until(() -> member.raft.backpressure().held() == 1);
 
             repeat.send(post.bytes());
             repeat.send(BODY);
 
             assertThat(repeat.readResponse().status()).isEqualTo(409);
-            member.backpressure.release();
+            member.raft.backpressure().release();
             assertThat(original.readResponse().status()).isEqualTo(204);
         }
-        assertThat(member.processed).containsExactly(VOTE);
+        assertThat(member.raft.processed()).containsExactly(VOTE);
     }
 
     @Test
     void shouldLimitAbandonedPostsButAcceptVotes() throws Exception {
         byte[] append = Frames.message(MessageType.MsgApp, 7).toByteArray();
         Request post = Request.post(append.length).without(Protocol.SERVER_FROM);
-        member.backpressure.holdWhen(message -> message.getType() == MessageType.MsgApp);
+        member.raft.backpressure().holdWhen(message -> message.getType() == MessageType.MsgApp);
         for (int i = 1; i <= 16; i++) {
             try (DialingPeer peer = new DialingPeer(member.url())) {
                 peer.send(post.bytes());
                 peer.send(append);
                 int sent = i;
-                await().until(() -> member.backpressure.held() == sent);
+                await().until(() -> member.raft.backpressure().held() == sent);
             }
         }
 
         assertThat(DialingPeer.exchange(member, post, append).status()).isEqualTo(503);
         assertThat(DialingPeer.exchange(member, post(), BODY).status()).isEqualTo(204);
 
-        member.backpressure.holdWhen(message -> false);
-        member.backpressure.release();
+        member.raft.backpressure().holdWhen(message -> false);
+        member.raft.backpressure().release();
         assertThat(DialingPeer.exchange(member, post, append).status()).isEqualTo(204);
     }
 
     @Test
     void shouldRespondOnlyAfterRaftAccepts() throws Exception {
-        member.backpressure.holdWhen(message -> true);
+        member.raft.backpressure().holdWhen(message -> true);
         try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(post().bytes());
             peer.send(BODY);
-            await().until(() -> member.backpressure.held() == 1);
+            await().until(() -> member.raft.backpressure().held() == 1);
             assertThat(peer.hasResponse()).isFalse();
 
-            member.backpressure.release();
+            member.raft.backpressure().release();
             assertThat(peer.readResponse().status()).isEqualTo(204);
         }
     }
@@ -410,7 +411,7 @@ class PipelineServletTest {
                 DialingPeer.exchange(member, Request.post(body.length).without(Protocol.SERVER_FROM), body);
 
         assertThat(member.introduced).containsOnly(Map.entry(unknown, "http://127.0.0.1:2380"));
-        assertThat(member.processed).hasSize(isAllowed ? 2 : 0);
+        assertThat(member.raft.processed()).hasSize(isAllowed ? 2 : 0);
         assertThat(List.of(named, unnamed))
                 .extracting(
                         response -> response.status() + " " + response.body().strip())
@@ -431,7 +432,7 @@ class PipelineServletTest {
             peer.endBody();
             assertThat(peer.readResponse().status()).isEqualTo(204);
         }
-        assertThat(member.processed).containsExactly(large);
+        assertThat(member.raft.processed()).containsExactly(large);
     }
 
     @Test
@@ -443,7 +444,7 @@ class PipelineServletTest {
 
             assertThat(peer.readResponse().status()).isEqualTo(413);
         }
-        assertThat(member.processed).isEmpty();
+        assertThat(member.raft.processed()).isEmpty();
     }
 
     @Test
@@ -465,7 +466,7 @@ class PipelineServletTest {
             assertThat(response.status()).isEqualTo(400);
             assertThat(response.body()).isEqualTo("error reading raft message\n");
         }
-        assertThat(member.processed).isEmpty();
+        assertThat(member.raft.processed()).isEmpty();
     }
 
     @Test
@@ -476,7 +477,7 @@ class PipelineServletTest {
             await().until(() -> member.connections() == 1);
         }
         await().until(() -> member.connections() == 0);
-        assertThat(member.processed).isEmpty();
+        assertThat(member.raft.processed()).isEmpty();
     }
 
     @Test
@@ -560,13 +561,13 @@ class PipelineServletTest {
     @ValueSource(booleans = {false, true})
     void shouldDeliverUnknownTypeOnlyWhenEnabled(boolean enabled) throws Exception {
         member.close();
-        member = ReceivingMember.acceptingUnknownTypes(enabled);
+        member = new ReceivingMember(builder -> builder.unknownTypes(enabled));
         byte[] body = Frames.ofUnknownType().toByteArray();
 
         Response response = DialingPeer.exchange(member, Request.post(body.length), body);
 
         assertThat(response.status()).isEqualTo(enabled ? 204 : 400);
-        assertThat(member.processed).hasSize(enabled ? 1 : 0);
+        assertThat(member.raft.processed()).hasSize(enabled ? 1 : 0);
     }
 
     @Test

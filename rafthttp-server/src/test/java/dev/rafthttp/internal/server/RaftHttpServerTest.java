@@ -127,7 +127,7 @@ class RaftHttpServerTest {
 
     @Test
     void shouldCloseWhileRaftBlocksStreamsAndPosts() throws Exception {
-        member.backpressure.holdWhen(message -> true);
+        member.raft.backpressure().holdWhen(message -> true);
         Frames frames = new Frames(StreamType.MESSAGE);
         Frames apps = new Frames(StreamType.MSGAPP);
         byte[] body = frames.message(1).toByteArray();
@@ -138,7 +138,7 @@ class RaftHttpServerTest {
             msgApps.sendChunk(apps.of(apps.message(1)));
             post.send(Request.post(body.length).bytes());
             post.send(body);
-            await().until(() -> member.backpressure.held() == 3);
+            await().until(() -> member.raft.backpressure().held() == 3);
 
             CompletableFuture<Void> closed = CompletableFuture.runAsync(member::closeServer);
 

@@ -7,10 +7,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.fixture.Backpressure;
+import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.http.HttpConnections;
@@ -23,7 +20,6 @@ import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import dev.rafthttp.internal.snapshot.receive.Uploads;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -37,7 +33,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -49,24 +44,20 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server side of member 1 in cluster cafe, with peer 2 and a recording Raft callback. Listens on an ephemeral port.
+ * The server side of member 1 in cluster cafe, with peer 2. Listens on an ephemeral port. Unlike a {@code TestMember},
+ * it has no client and never dials. It is its own {@link PeerRegistry}, so a test controls what the servlets find there,
+ * and it accepts the internal settings of {@link TestConfig}.
  */
-final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable {
+final class ReceivingMember implements PeerRegistry, AutoCloseable {
     static final MemberId ID = new MemberId(1);
     static final MemberId PEER = new MemberId(2);
 
-    final Queue<Message> processed = new ConcurrentLinkedQueue<>();
-
-    /** The sender of each processed message. */
-    final Queue<MemberId> senders = new ConcurrentLinkedQueue<>();
-
+    final RecordingCallback raft = new RecordingCallback();
     final Queue<Lane> corrupted = new ConcurrentLinkedQueue<>();
     final Queue<String> snapshotOutcomes = new ConcurrentLinkedQueue<>();
     final Map<MemberId, String> introduced = new ConcurrentHashMap<>();
 
     final Map<MemberId, Peer> peers = new ConcurrentHashMap<>();
-    final Set<MemberId> removed = ConcurrentHashMap.newKeySet();
-    final Backpressure backpressure = new Backpressure(processed::add);
     final MemoryBudget received;
     volatile boolean running = true;
 
@@ -76,8 +67,6 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     /** If not null, supplies an error to throw during header validation. */
     volatile @Nullable Supplier<Error> failure;
 
-    volatile Raft raft = message -> {};
-
     /** The snapshot receiver, which must be set before a snapshot is posted. */
     volatile @Nullable SnapshotReceiver snapshots;
 
@@ -85,12 +74,6 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     private final Dialect dialect;
     private final PeerEnvironment environment;
     private final RaftHttpServer server;
-
-    /** A hook that runs before a message is recorded. */
-    @FunctionalInterface
-    interface Raft {
-        void take(Message message) throws Exception;
-    }
 
     /** Records corrupt streams and snapshot outcomes. */
     private final class Metrics implements TransportListener {
@@ -125,7 +108,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
                 .build();
         received = config.memory();
         TransportListener streams = hooks instanceof TransportListener listener ? listener : TransportListener.NONE;
-        runtime = new TransportRuntime(config, this, List.of(streams, new Metrics()), hooks);
+        runtime = new TransportRuntime(config, raft, List.of(streams, new Metrics()), hooks);
         environment = runtime.environment();
         runtime.start();
         addPeer(peer);
@@ -137,10 +120,6 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
                 List.of(new InetSocketAddress("127.0.0.1", 0)));
         server.bind();
         server.start();
-    }
-
-    static ReceivingMember acceptingUnknownTypes(boolean accepts) {
-        return new ReceivingMember(ID, PEER, Dialect.PUSH, RelayHooks.NONE, builder -> builder.unknownTypes(accepts));
     }
 
     RaftServlets servlets() {
@@ -174,11 +153,6 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
 
     int connections() {
         return server.connectors().connections();
-    }
-
-    /** Returns the number of closed connections, by reason. */
-    Map<String, Long> rejectedConnections() {
-        return server.connectors().rejectedConnections();
     }
 
     Map<Integer, Long> rejectedRequests() {
@@ -250,29 +224,6 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
             throw injected.get();
         }
     }
-
-    @Override
-    public CompletionStage<Void> process(Envelope envelope) throws Exception {
-        Message message = envelope.message();
-        raft.take(message);
-        CompletionStage<Void> taken = backpressure.take(message);
-        senders.add(envelope.peer());
-        return taken;
-    }
-
-    @Override
-    public boolean isIdRemoved(MemberId id) {
-        return removed.contains(id);
-    }
-
-    @Override
-    public void reportUnreachable(MemberId id) {}
-
-    @Override
-    public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {}
-
-    @Override
-    public void reportRemoved(RemovedMemberException cause) {}
 
     void closeServer() {
         server.close();

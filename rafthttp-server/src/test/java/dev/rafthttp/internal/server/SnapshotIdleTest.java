@@ -113,7 +113,7 @@ class SnapshotIdleTest {
             await().until(() -> member.snapshotOutcomes.size() == 1);
         }
         assertThat(member.snapshotOutcomes.element()).startsWith("failed ");
-        assertThat(member.processed).isEmpty();
+        assertThat(member.raft.processed()).isEmpty();
         try (Stream<Path> files = Files.list(directory)) {
             assertThat(files).isEmpty();
         }

@@ -95,7 +95,7 @@ class SnapshotServletTest {
 
     private void assertNothingAccepted() throws IOException {
         assertThat(stored()).isEmpty();
-        assertThat(member.processed).isEmpty();
+        assertThat(member.raft.processed()).isEmpty();
     }
 
     private static Request post() {
@@ -105,13 +105,13 @@ class SnapshotServletTest {
     @Test
     void shouldWarnWhenRaftFailsButNotWhenItShutsDown() throws Exception {
         try (LogLines log = LogLines.of(Rejections.class)) {
-            member.raft = message -> {
+            member.raft.onProcess(message -> {
                 throw new RejectedExecutionException("closed");
-            };
+            });
             assertThat(DialingPeer.exchange(member, post(), BODY).status()).isEqualTo(503);
-            member.raft = message -> {
+            member.raft.onProcess(message -> {
                 throw new IllegalStateException("no leader");
-            };
+            });
             assertThat(DialingPeer.exchange(member, post(), BODY).status()).isEqualTo(500);
 
             assertThat(log.warnings()).singleElement().asString().contains("no leader");
@@ -141,7 +141,7 @@ class SnapshotServletTest {
 
             assertThat(peer.readResponse().status()).isEqualTo(204);
         }
-        Message message = member.processed.element();
+        Message message = member.raft.processed().get(0);
         assertThat(message.toByteArray()).isEqualTo(Arrays.copyOfRange(golden, Long.BYTES, Long.BYTES + length));
         assertThat(message.getSnapshot().getMetadata().getIndex()).isEqualTo(100_001);
         assertThat(store.path(new Key(0, 6, 100_001))).hasSize(307_205);
@@ -159,7 +159,7 @@ class SnapshotServletTest {
         assertThat(response.status()).isEqualTo(204);
         assertThat(response.header(Protocol.CLUSTER_ID)).isEqualTo("cafe");
         assertThat(store.path(new Key(0, 6, 42))).hasBinaryContent(SNAPSHOT_DATA);
-        assertThat(member.processed).containsExactly(MESSAGE);
+        assertThat(member.raft.processed()).containsExactly(MESSAGE);
         assertThat(member.snapshotOutcomes).containsExactly("received " + BODY.length);
         assertThat(member.peers.get(ReceivingMember.PEER).status().received()).isEqualTo(1);
     }
@@ -181,7 +181,7 @@ class SnapshotServletTest {
                 assertThat(peer.readResponse().status()).isEqualTo(204);
             }
         }
-        assertThat(member.processed).hasSize(3);
+        assertThat(member.raft.processed()).hasSize(3);
     }
 
     @Test
@@ -196,31 +196,31 @@ class SnapshotServletTest {
 
     @Test
     void shouldCountAbandonedSnapshotsUntilRaftAcceptsThem() throws Exception {
-        member.backpressure.holdWhen(message -> true);
+        member.raft.backpressure().holdWhen(message -> true);
         for (int i = 1; i <= SnapshotSlots.PER_SENDER; i++) {
             try (DialingPeer peer = new DialingPeer(member.url())) {
                 peer.send(post().bytes());
                 peer.send(BODY);
                 int sent = i;
-                await().until(() -> member.backpressure.held() == sent);
+                await().until(() -> member.raft.backpressure().held() == sent);
             }
         }
 
         assertThat(DialingPeer.exchange(member, post(), BODY).status()).isEqualTo(503);
-        member.backpressure.release();
+        member.raft.backpressure().release();
     }
 
     @Test
     void shouldRespondOnlyAfterRaftAccepts() throws Exception {
-        member.backpressure.holdWhen(message -> true);
+        member.raft.backpressure().holdWhen(message -> true);
         try (DialingPeer peer = new DialingPeer(member.url())) {
             peer.send(post().bytes());
             peer.send(BODY);
-            await().until(() -> member.backpressure.held() == 1);
+            await().until(() -> member.raft.backpressure().held() == 1);
             assertThat(store.path(new Key(0, 6, 42))).hasBinaryContent(SNAPSHOT_DATA);
             assertThat(peer.hasResponse()).isFalse();
 
-            member.backpressure.release();
+            member.raft.backpressure().release();
             assertThat(peer.readResponse().status()).isEqualTo(204);
         }
     }
@@ -244,13 +244,13 @@ class SnapshotServletTest {
                 rejection(
                         "removed",
                         post(),
-                        m -> m.removed.add(ReceivingMember.PEER),
+                        m -> m.raft.remove(ReceivingMember.PEER),
                         403,
                         "cannot process message from removed member"),
                 rejection(
                         "message of a removed member",
                         post().without(Protocol.SERVER_FROM),
-                        m -> m.removed.add(ReceivingMember.PEER),
+                        m -> m.raft.remove(ReceivingMember.PEER),
                         403,
                         "cannot process message from removed member"),
                 rejection(
@@ -304,9 +304,9 @@ class SnapshotServletTest {
                 rejection(
                         "Raft failed",
                         post(),
-                        m -> m.raft = message -> {
+                        m -> m.raft.onProcess(message -> {
                             throw new IllegalStateException("no\nleader");
-                        },
+                        }),
                         500,
                         "failed to process raft message (no leader)"),
                 rejection(
@@ -376,7 +376,7 @@ class SnapshotServletTest {
         assertThat(response.header("Content-Type")).isEqualTo("text/plain;charset=utf-8");
         assertThat(response.header("Allow")).isEqualTo(status == 405 ? "POST" : null);
         assertThat(response.header("X-Etcd-Cluster-ID")).isEqualTo(status == 405 ? null : "cafe");
-        assertThat(member.processed).isEmpty();
+        assertThat(member.raft.processed()).isEmpty();
     }
 
     @Test
@@ -401,7 +401,7 @@ class SnapshotServletTest {
         assertThat(response.body())
                 .startsWith("failed to save KV snapshot (")
                 .contains(store.directory().toString());
-        assertThat(member.processed).isEmpty();
+        assertThat(member.raft.processed()).isEmpty();
         assertThat(member.snapshotOutcomes).containsExactly("failed " + HEADER_BYTES);
         Files.delete(directory);
         Files.createDirectory(directory);
@@ -587,7 +587,7 @@ class SnapshotServletTest {
         assertThat(DialingPeer.exchange(member, withLength(body.length), body).status())
                 .isEqualTo(204);
 
-        assertThat(member.processed).containsExactly(large);
+        assertThat(member.raft.processed()).containsExactly(large);
         assertThat(store.path(new Key(0, 6, 43))).hasBinaryContent(SNAPSHOT_DATA);
     }
 }

@@ -63,7 +63,7 @@ class StreamServletAcknowledgementTest {
     @Test
     void shouldKeepAcknowledgingDuringBackpressure() throws Exception {
         start(Duration.ofMillis(20), Duration.ofMillis(40));
-        member.backpressure.holdWhen(message -> message.getIndex() == 2);
+        member.raft.backpressure().holdWhen(message -> message.getIndex() == 2);
         Frames frames = new Frames(StreamType.MSGAPP);
         try (DialingPeer peer = DialingPeer.onStream(member, StreamType.MSGAPP)) {
             peer.sendChunk(frames.of(frames.message(1), frames.message(2), frames.message(3)));
@@ -71,7 +71,7 @@ class StreamServletAcknowledgementTest {
             for (int i = 0; i < 10; i++) {
                 assertThat(peer.readAck()).isEqualTo(1);
             }
-            member.backpressure.release();
+            member.raft.backpressure().release();
             peer.readAcksUpTo(3);
         }
     }
@@ -79,7 +79,7 @@ class StreamServletAcknowledgementTest {
     @Test
     void shouldAcknowledgeHeartbeatsWhenOtherLaneIsBlocked() throws Exception {
         start(NEVER, NEVER);
-        member.backpressure.holdWhen(message -> true);
+        member.raft.backpressure().holdWhen(message -> true);
         Frames apps = new Frames(StreamType.MSGAPP);
         Frames frames = new Frames(StreamType.MESSAGE);
         try (DialingPeer held = DialingPeer.onStream(member, StreamType.MSGAPP);

@@ -37,11 +37,11 @@ class StreamServletEndIT {
     }
 
     private void blockMessage(long index) {
-        member.backpressure.holdWhen(message -> message.getIndex() == index);
+        member.raft.backpressure().holdWhen(message -> message.getIndex() == index);
     }
 
     private void awaitHeld() {
-        await().until(() -> member.backpressure.held() == 1);
+        await().until(() -> member.raft.backpressure().held() == 1);
     }
 
     @AfterEach
@@ -74,13 +74,13 @@ class StreamServletEndIT {
             try (DialingPeer newer = DialingPeer.onStream(member, StreamType.MESSAGE)) {
                 assertThat(older.isAborted()).isTrue();
                 newer.sendChunk(frames.of(frames.message(3)));
-                assertThat(member.processed).isEmpty();
-                member.backpressure.release();
+                assertThat(member.raft.processed()).isEmpty();
+                member.raft.backpressure().release();
                 newer.readAcksUpTo(1);
             }
         }
         // Message 2 was still pending when its stream was replaced, so it is in doubt and not delivered.
-        assertThat(member.processed).containsExactly(frames.message(1), frames.message(3));
+        assertThat(member.raft.processed()).containsExactly(frames.message(1), frames.message(3));
     }
 
     @Test
@@ -98,7 +98,7 @@ class StreamServletEndIT {
             }
         }
         await().until(() -> member.connections() == 0);
-        assertThat(member.processed).isEmpty();
+        assertThat(member.raft.processed()).isEmpty();
     }
 
     @Test
@@ -119,7 +119,7 @@ class StreamServletEndIT {
             peer.sendChunk(Arrays.copyOf(frame, frame.length - 1));
             assertThat(peer.isAborted()).isTrue();
         }
-        assertThat(member.processed).isEmpty();
+        assertThat(member.raft.processed()).isEmpty();
     }
 
     @Test
@@ -149,7 +149,7 @@ class StreamServletEndIT {
             while (System.nanoTime() < end) {
                 assertThat(peer.readAck()).isZero();
             }
-            member.backpressure.release();
+            member.raft.backpressure().release();
             peer.readAcksUpTo(1);
             peer.sendChunk(frames.of(frames.message(2)));
             peer.readAcksUpTo(2);
@@ -174,7 +174,7 @@ class StreamServletEndIT {
             peer.sendChunk(corrupt);
 
             assertThat(peer.isAborted()).isTrue();
-            assertThat(member.processed).containsExactly(frames.message(1));
+            assertThat(member.raft.processed()).containsExactly(frames.message(1));
             assertThat(member.corrupted).containsExactly(type.lane());
             await().until(() -> !log.warnings().isEmpty());
             assertThat(log.warnings())
@@ -248,10 +248,10 @@ class StreamServletEndIT {
             member.removePeer(ReceivingMember.PEER);
 
             assertThat(peer.isAborted()).isTrue();
-            member.backpressure.release();
-            await().until(() -> !member.processed.isEmpty());
+            member.raft.backpressure().release();
+            await().until(() -> !member.raft.processed().isEmpty());
         }
-        assertThat(member.processed).containsExactly(frames.message(1));
+        assertThat(member.raft.processed()).containsExactly(frames.message(1));
     }
 
     @Test

@@ -66,7 +66,7 @@ class StreamServletRejectionTest {
                 rejection("no sender", push().without(Protocol.SERVER_FROM), 404, "invalid from"),
                 rejection("malformed sender", push().with(Protocol.SERVER_FROM, "peer2"), 404, "invalid from"),
                 rejection("sender 0", push().with(Protocol.SERVER_FROM, "0"), 404, "invalid from"),
-                rejection("removed", push(), m -> m.removed.add(ReceivingMember.PEER), 410, "removed member"),
+                rejection("removed", push(), m -> m.raft.remove(ReceivingMember.PEER), 410, "removed member"),
                 rejection("unknown sender", push().with(Protocol.SERVER_FROM, "77"), 404, "error sender not found"),
                 rejection(
                         "encoded",
@@ -125,7 +125,7 @@ class StreamServletRejectionTest {
                 rejection("malformed member", Request.pull(message + "zz"), 404, "invalid from"),
                 rejection("signed member", Request.pull(message + "+2"), 404, "invalid from"),
                 rejection("long member", Request.pull(message + "00000000000000002"), 404, "invalid from"),
-                rejection("removed", pull(), m -> m.removed.add(ReceivingMember.PEER), 410, "removed member"),
+                rejection("removed", pull(), m -> m.raft.remove(ReceivingMember.PEER), 410, "removed member"),
                 rejection("unknown member", Request.pull(message + "77"), 404, "error sender not found"),
                 rejection("no recipient", pull().without(Protocol.RAFT_TO), 412, "to field mismatch"),
                 rejection("other recipient", pull().with(Protocol.RAFT_TO, "9"), 412, "to field mismatch"));

@@ -227,7 +227,7 @@ class StreamServletRelayTest {
 
     @Test
     void shouldRejectRemovedPeerWithoutCallingRelay() throws Exception {
-        member.removed.add(ReceivingMember.PEER);
+        member.raft.remove(ReceivingMember.PEER);
 
         assertThat(DialingPeer.exchange(member, Request.pull(StreamType.MESSAGE), new byte[0])
                         .status())

@@ -67,7 +67,7 @@ class StreamServletTest {
             peer.sendChunk(frames.of(sent));
             peer.readAcksUpTo(sent.length);
         }
-        assertThat(member.processed).containsExactly(sent);
+        assertThat(member.raft.processed()).containsExactly(sent);
     }
 
     @Test
@@ -78,9 +78,9 @@ class StreamServletTest {
             String headers = new String(Request.stream(StreamType.MESSAGE).bytes(), StandardCharsets.US_ASCII);
             peer.send(headers + Integer.toHexString(frame.length) + "\r\n"
                     + new String(frame, StandardCharsets.ISO_8859_1) + "\r\n");
-            await().until(() -> member.processed.size() == 1);
+            await().until(() -> member.raft.processed().size() == 1);
         }
-        assertThat(member.processed).containsExactly(frames.message(7));
+        assertThat(member.raft.processed()).containsExactly(frames.message(7));
     }
 
     @Test

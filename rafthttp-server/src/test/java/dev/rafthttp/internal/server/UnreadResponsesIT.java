@@ -160,13 +160,13 @@ class UnreadResponsesIT {
     @Test
     void shouldNotBlockRaftThreadWhenDeliveryFails() throws Exception {
         start(Dialect.PUSH);
-        member.backpressure.holdWhen(message -> true);
+        member.raft.backpressure().holdWhen(message -> true);
         client.send(Request.post(VOTE.length).with(UNREAD, "1").bytes());
         client.send(VOTE);
-        await().until(() -> member.backpressure.held() == 1);
+        await().until(() -> member.raft.backpressure().held() == 1);
 
         CompletableFuture<Void> failed =
-                CompletableFuture.runAsync(() -> member.backpressure.fail(new IOException("no leader")));
+                CompletableFuture.runAsync(() -> member.raft.backpressure().fail(new IOException("no leader")));
 
         await().until(failed::isDone);
         assertThatNothingIsBlocked();
@@ -190,7 +190,7 @@ class UnreadResponsesIT {
             peer.send(heartbeat.toByteArray());
             assertThat(peer.readResponse().status()).isEqualTo(204);
         }
-        assertThat(member.processed).containsExactly(heartbeat);
+        assertThat(member.raft.processed()).containsExactly(heartbeat);
         assertThat(unread.join().getWriteFlusher().isPending()).isTrue();
     }
 }
