@@ -107,7 +107,7 @@ final class InboundUpload {
     /** Whether the sender canceled during completion. It sends that request only once, so it must be remembered. */
     private boolean isCanceled;
 
-    /** The snapshot that the node holds. It outlives the upload if the node ignores the cancellation. */
+    /** The snapshot that the node holds. It remains set after a canceled upload has ended, until the node responds. */
     private @Nullable StagedSnapshot delivered;
 
     /** The request that is waiting for the current phase to end. */
@@ -116,12 +116,12 @@ final class InboundUpload {
     /** The final result, which is sent in response to any request that arrives after the upload has ended. */
     private UploadResponse result = Status.PENDING;
 
-    /** The response to a held request. If that request was answered as pending, its repetition gets this response. */
+    /** A response that is ready, and is sent when its request is dispatched again or the sender retries it. */
     private @Nullable Prepared prepared;
 
     /**
-     * @param getsResult whether the request is answered with the upload's result if that ends. This applies to an offer,
-     *     which would start a new upload and fail again if it were dispatched a second time
+     * @param getsResult whether the request receives the upload's result if the upload ends while it is held. True for an
+     *     offer, because dispatching it again would start a new upload that fails in the same way
      */
     private record HeldRequest(Runnable repeat, Consumer<UploadResponse> responder, boolean getsResult) {}
 
@@ -182,8 +182,9 @@ final class InboundUpload {
     }
 
     /**
-     * Returns whether this upload makes another one of its group obsolete. The senders' terms decide, or else the
-     * indexes. If those are equal too, both are needed: MicroRaft's members send the chunks of one snapshot in parallel.
+     * Returns whether this upload makes another one of its group obsolete. Compares the senders' terms first, and
+     * then the snapshots' indexes. If both are equal, neither upload is obsolete, because MicroRaft's members send the
+     * chunks of one snapshot in parallel.
      */
     boolean obsoletes(InboundUpload other) {
         return group == other.group
@@ -300,7 +301,7 @@ final class InboundUpload {
         return !sender.isClosed() && attachment.isAttached();
     }
 
-    /** Passes a piece of a part to the writer. May be called from any thread, to spare the data a handoff. */
+    /** Passes a piece of a part to the writer. Thread-safe, so that data need not pass through the owner. */
     void write(PartData data, Consumer<UploadResponse> responder) {
         lastRequestNanos = environment.scheduler().nanoTime();
         writer.write(data, responder, () -> owner.execute(() -> onPartData(data, responder)));
@@ -367,7 +368,7 @@ final class InboundUpload {
         });
     }
 
-    /** Deletes what the group's earlier leaders have left, because the node needs that space for its own copy. */
+    /** Deletes the partial files of the group's earlier leaders, because the node needs that space for its own copy. */
     private void deleteAbandoned() {
         try {
             directory.deleteUnused(group);

@@ -63,7 +63,7 @@ final class UploadWriter {
 
     private boolean isLoaded;
 
-    // What the last accepted offer has established.
+    // The upload ID, content length and compression of the last accepted offer.
     private String id = "";
     private long announced;
     private Optional<Compression> compression = Optional.empty();
@@ -176,7 +176,8 @@ final class UploadWriter {
     /**
      * Stores a piece of a part, after all earlier ones.
      *
-     * @param ifStopped runs instead of the responder if the writer has stopped, after its failure or verification callback
+     * @param ifStopped runs instead of the responder if the writer has stopped. The failure or verification that stopped
+     *     it has been reported by then
      */
     void write(PartData data, Consumer<UploadResponse> responder, Runnable ifStopped) {
         disk.execute(() -> {
@@ -282,7 +283,7 @@ final class UploadWriter {
         if (sync.isDone() && file.isSyncDue()) {
             sync = file.syncInBackground(environment.executor())
                     .exceptionally(failure -> {
-                        // After the verification, the final sync reports this failure.
+                        // This has no effect once the content is verified, but the final sync then fails too.
                         disk.execute(() -> fail(failure));
                         return null;
                     })

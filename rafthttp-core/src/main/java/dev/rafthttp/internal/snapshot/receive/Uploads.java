@@ -165,8 +165,7 @@ public final class Uploads {
         uploads.removeIf(InboundUpload::hasResult);
         if (request instanceof ToUpload named) {
             if (!knows(sender, named.id())) {
-                throw RejectedException.explained(
-                        RejectionReason.UNKNOWN_UPLOAD, unknown().detail());
+                throw new RejectedException(unknown());
             }
             return Objects.requireNonNull(byId.get(named.id()));
         }
@@ -220,7 +219,7 @@ public final class Uploads {
         }
     }
 
-    /** A suspended upload's file is unused, so its space is reclaimed when needed. */
+    /** Suspends the obsolete uploads. Their files become unused, so the newer upload can reclaim their space. */
     private void suspendObsoletedBy(InboundUpload newer) {
         uploads.stream().filter(newer::obsoletes).forEach(InboundUpload::suspend);
     }
