@@ -3,7 +3,6 @@ package dev.rafthttp.internal.server;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.internal.jetty.ContentReader;
-import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.context.PeerEnvironment;
 import dev.rafthttp.internal.protocol.RejectedException;
@@ -64,7 +63,7 @@ final class BodyBuffer {
      * @throws dev.rafthttp.internal.error.MemoryLimitException if the memory budget is exhausted
      */
     void add(ByteBuffer chunk) throws IOException {
-        minRate.arrived(chunk.remaining());
+        minRate.record(chunk.remaining());
         checkLength((long) size + chunk.remaining(), limit);
         charge.expect(contentLength);
         while (chunk.hasRemaining()) {

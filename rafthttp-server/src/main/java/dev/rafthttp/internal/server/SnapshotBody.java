@@ -3,7 +3,6 @@ package dev.rafthttp.internal.server;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
-import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.protocol.Messages;
@@ -106,11 +105,11 @@ final class SnapshotBody extends InputStream {
 
     @Override
     public int read(byte[] target, int offset, int length) throws IOException {
-        minRate.waits();
+        minRate.resume();
         int read = in.read(target, offset, length);
         if (read >= 0) {
             bytes += read;
-            minRate.arrived(read);
+            minRate.record(read);
             progress.accept(read);
         }
         return read;

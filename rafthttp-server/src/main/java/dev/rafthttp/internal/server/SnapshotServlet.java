@@ -9,7 +9,6 @@ import dev.rafthttp.internal.concurrent.FatalErrors;
 import dev.rafthttp.internal.error.PeerException;
 import dev.rafthttp.internal.http.ConnectionWatch;
 import dev.rafthttp.internal.http.UnauthenticatedExecutor;
-import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.node.RaftNode;

@@ -3,7 +3,6 @@ package dev.rafthttp.internal.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.AccessLimits;
-import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.protocol.RejectedException;

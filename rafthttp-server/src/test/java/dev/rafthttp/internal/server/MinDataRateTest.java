@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.jetty;
+package dev.rafthttp.internal.server;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,11 +23,11 @@ class MinDataRateTest {
     void shouldRejectSlowBodyAfterGracePeriod() throws IOException {
         for (int i = 0; i < 10; i++) {
             after(1);
-            pace.arrived(1);
+            pace.record(1);
         }
         after(1);
 
-        assertThatThrownBy(() -> pace.arrived(1))
+        assertThatThrownBy(() -> pace.record(1))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("11 bytes in 11 s")
                 .hasMessageContaining("100 bytes per second");
@@ -38,7 +38,7 @@ class MinDataRateTest {
         after(10);
         for (int i = 0; i < 1000; i++) {
             after(1);
-            pace.arrived(100);
+            pace.record(100);
         }
     }
 
@@ -46,8 +46,8 @@ class MinDataRateTest {
     void shouldExcludeTimeWhileReaderIsPaused() throws IOException {
         for (int i = 0; i < 100; i++) {
             after(60);
-            pace.waits();
-            pace.arrived(1);
+            pace.resume();
+            pace.record(1);
         }
     }
 }

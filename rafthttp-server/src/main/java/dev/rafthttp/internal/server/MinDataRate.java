@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.jetty;
+package dev.rafthttp.internal.server;
 
 import dev.rafthttp.AccessLimits;
 import java.io.IOException;
@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
  *
  * <p>Accessed only by the thread that reads the body.
  */
-public final class MinDataRate {
+final class MinDataRate {
     private static final long GRACE_NANOS = AccessLimits.BODY_GRACE_PERIOD.toNanos();
     private static final double SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -22,14 +22,14 @@ public final class MinDataRate {
     private long bytes;
 
     /** Creates a monitor and starts timing the first wait. */
-    public MinDataRate(AccessLimits limits, LongSupplier nanoTime) {
+    MinDataRate(AccessLimits limits, LongSupplier nanoTime) {
         this.minBytesPerSecond = limits.bodyBytesPerSecond();
         this.nanoTime = nanoTime;
         this.waitStartNanos = nanoTime.getAsLong();
     }
 
     /** Restarts the timer after reading was paused. The paused time does not count toward the data rate. */
-    public void waits() {
+    void resume() {
         waitStartNanos = nanoTime.getAsLong();
     }
 
@@ -38,7 +38,7 @@ public final class MinDataRate {
      *
      * @throws IOException if the average rate is below the minimum
      */
-    public void arrived(int count) throws IOException {
+    void record(int count) throws IOException {
         long now = nanoTime.getAsLong();
         waitedNanos += now - waitStartNanos;
         waitStartNanos = now;
