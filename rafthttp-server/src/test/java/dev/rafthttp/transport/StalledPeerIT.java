@@ -37,10 +37,12 @@ class StalledPeerIT {
             leader.transport().send(snapshot(stalled, 2));
 
             // Like Raft, send again after a failure.
-            await().atMost(Duration.ofSeconds(30)).pollInterval(Duration.ofMillis(500)).until(() -> {
-                leader.transport().send(snapshot(healthy, 3));
-                return leader.snapshotReports.contains(new SnapshotReport(3, SnapshotStatus.FINISH));
-            });
+            await().atMost(Duration.ofSeconds(30))
+                    .pollInterval(Duration.ofMillis(500))
+                    .until(() -> {
+                        leader.transport().send(snapshot(healthy, 3));
+                        return leader.snapshotReports.contains(new SnapshotReport(3, SnapshotStatus.FINISH));
+                    });
         }
     }
 

@@ -281,7 +281,8 @@ final class PeerTable implements PeerRegistry {
         if (hasMoved) {
             LOG.info("updated the URLs of peer {} to {}", id, checked);
             // Only after a change, because this also aborts the transfers to an advertised URL.
-            Optional.ofNullable(peers.get(id)).ifPresent(moved -> moved.snapshots().abortIfUrlRemoved());
+            Optional.ofNullable(peers.get(id))
+                    .ifPresent(moved -> moved.snapshots().abortIfUrlRemoved());
         }
         // Recheck the connections even if the URLs are unchanged, because the peer's expected certificate name may have
         // changed.

@@ -125,7 +125,9 @@ class PipelineTest {
 
         poster.outcome(0).failed(PeerException.canceled("the snapshot was canceled"));
 
-        assertThat(poster.posts()).hasSize(IN_FLIGHT + 1).allMatch(post -> post.url().equals(A));
+        assertThat(poster.posts())
+                .hasSize(IN_FLIGHT + 1)
+                .allMatch(post -> post.url().equals(A));
         assertThat(pipeline.status().queuedMessages()).isEqualTo(2);
     }
 
