@@ -567,6 +567,7 @@ class SnapshotSenderIT {
 
     @Test
     void shouldFailWhenTransportIsNotRunning() throws Exception {
+        manager = managers.create(config(), reports);
         manager.addPeer(REMOTE, List.of(peer.url()));
         TestSnapshotData early = TestSnapshotData.endless();
         TestSnapshotData late = TestSnapshotData.endless();
@@ -585,6 +586,7 @@ class SnapshotSenderIT {
 
     @Test
     void shouldThrowWithoutClosingSourceWhenArgumentIsInvalid() {
+        manager = managers.create(config(), reports);
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
         assertThatThrownBy(() -> send(heartbeat(1), snapshotData, HUGE))
