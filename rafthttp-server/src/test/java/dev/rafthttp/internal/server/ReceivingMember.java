@@ -45,8 +45,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The server side of member 1 in cluster cafe, with peer 2. Listens on an ephemeral port. Unlike a {@code TestMember},
- * it has no client and never dials. It is its own {@link PeerRegistry}, so a test controls what the servlets find there,
- * and it accepts the internal settings of {@link TestConfig}.
+ * it has no client and never dials. It is its own {@link PeerRegistry}, so a test controls what the servlets find
+ * there, and it accepts the internal settings of {@link TestConfig}.
  */
 final class ReceivingMember implements PeerRegistry, AutoCloseable {
     static final MemberId ID = new MemberId(1);

@@ -120,8 +120,8 @@ final class InboundUpload {
     private @Nullable Prepared prepared;
 
     /**
-     * @param getsResult whether the request receives the upload's result if the upload ends while it is held. True for an
-     *     offer, because dispatching it again would start a new upload that fails in the same way
+     * @param getsResult whether the request receives the upload's result if the upload ends while it is held. True for
+     *     an offer, because dispatching it again would start a new upload that fails in the same way
      */
     private record HeldRequest(Runnable repeat, Consumer<UploadResponse> responder, boolean getsResult) {}
 

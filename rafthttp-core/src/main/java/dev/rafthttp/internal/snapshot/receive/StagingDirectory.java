@@ -339,7 +339,7 @@ public final class StagingDirectory {
         return rejected.rejection().reason() == RejectionReason.SNAPSHOTS_TOO_MANY;
     }
 
-    /** Returns the incomplete files of unknown size that were claimed after this one. Empty if its own size is known. */
+    /** Returns the incomplete files of unknown size that are younger than this one. Empty if its size is known. */
     private List<StagedFile> youngerUnsized(StagedFile file) {
         return claimsOn(path -> true).stream()
                 .filter(StagedFile::isGrowingUnsized)

@@ -176,8 +176,8 @@ final class UploadWriter {
     /**
      * Stores a piece of a part, after all earlier ones.
      *
-     * @param ifStopped runs instead of the responder if the writer has stopped. The failure or verification that stopped
-     *     it has been reported by then
+     * @param ifStopped runs instead of the responder if the writer has stopped. The failure or verification that
+     *     stopped it has been reported by then
      */
     void write(PartData data, Consumer<UploadResponse> responder, Runnable ifStopped) {
         disk.execute(() -> {
