@@ -91,12 +91,15 @@ public final class SnapshotMeter {
     }
 
     /**
-     * Ends an inbound transfer.
+     * Ends an inbound transfer, and reports the bytes that were {@linkplain #add added} as its size.
      *
      * @param failure the cause of the failure, or empty on success
-     * @param total the bytes of both the message and the data
      */
-    public void end(Optional<String> failure, long total) {
+    public void end(Optional<String> failure) {
+        long total;
+        synchronized (this) {
+            total = transferred;
+        }
         events.onEvent(finish(failure.isEmpty(), total));
         events.onEvent(new InternalEvent.SnapshotReceived(progress(), failure));
     }

@@ -272,12 +272,18 @@ class PeerSnapshotTest {
     @Test
     void shouldCountInboundSnapshots() {
         harness.peer.posts().countReceived(Envelope.of(SNAPSHOT));
-        harness.peer.stats().newSnapshotMeter(Direction.INBOUND, 0, 1, 1).end(Optional.empty(), 5000);
+        receive(5000, Optional.empty());
         harness.peer.posts().countReceived(Envelope.of(SNAPSHOT));
-        harness.peer.stats().newSnapshotMeter(Direction.INBOUND, 0, 1, 1).end(Optional.of("disk full"), 100);
+        receive(100, Optional.of("disk full"));
 
         assertThat(harness.peer.status().received()).isEqualTo(2);
         assertThat(harness.metrics.count("snapshotBytes", Direction.INBOUND)).isEqualTo(5000);
         assertThat(harness.metrics.count("snapshotFailures", Direction.INBOUND)).isEqualTo(1);
+    }
+
+    private void receive(long bytes, Optional<String> failure) {
+        var meter = harness.peer.stats().newSnapshotMeter(Direction.INBOUND, 0, 1, 1);
+        meter.add(bytes);
+        meter.end(failure);
     }
 }

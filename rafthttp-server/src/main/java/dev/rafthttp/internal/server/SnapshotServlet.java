@@ -140,7 +140,7 @@ final class SnapshotServlet extends HttpServlet {
             checkStorable(peer, snapshot);
 
             SnapshotMeter meter = begin(message, peer);
-            cleanups.push(failure -> meter.end(Optional.ofNullable(failure).map(Failures::brief), body.bytes()));
+            cleanups.push(failure -> meter.end(Optional.ofNullable(failure).map(Failures::brief)));
             meter.setTotal(request.getContentLengthLong());
             body.reportTo(meter::add);
             StagedSnapshot staged = store(body);

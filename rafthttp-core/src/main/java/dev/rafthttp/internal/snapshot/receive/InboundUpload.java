@@ -521,9 +521,7 @@ final class InboundUpload {
 
     private void publishResult() {
         lastRequestNanos = environment.scheduler().nanoTime();
-        meter.end(
-                result instanceof Rejection rejected ? Optional.of(rejected.detail()) : Optional.empty(),
-                writer.receivedBytes());
+        meter.end(result instanceof Rejection rejected ? Optional.of(rejected.detail()) : Optional.empty());
         if (held != null && held.getsResult) {
             respondToHeld(result);
         }

@@ -56,8 +56,6 @@ final class UploadWriter {
     /** Whether the writer has failed, has verified the content, or is being closed. It then only closes the file. */
     private volatile boolean isStopped;
 
-    private volatile long receivedBytes;
-
     /** The digest of the file's content. */
     private final UploadDigest digest = new UploadDigest();
 
@@ -92,11 +90,6 @@ final class UploadWriter {
         this.meter = meter;
         this.onFailure = onFailure;
         disk = new LimitedExecutor(environment.executor(), 1);
-    }
-
-    /** Returns the number of bytes that this writer has appended. */
-    long receivedBytes() {
-        return receivedBytes;
     }
 
     private void execute(DiskWork work) {
@@ -264,7 +257,6 @@ final class UploadWriter {
         }
     }
 
-    @SuppressWarnings("NonAtomicVolatileUpdate") // There is only one writer.
     private void append(ByteBuffer content) throws IOException {
         int bytes = content.remaining();
         if (file.length() + bytes > announced) {
@@ -274,7 +266,6 @@ final class UploadWriter {
         }
         file.append(content);
         digest.update(content);
-        receivedBytes += bytes;
         meter.add(bytes);
     }
 
