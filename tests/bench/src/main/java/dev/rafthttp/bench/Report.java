@@ -104,7 +104,6 @@ final class Report implements Callable<Integer> {
         Results results = new Results();
         results.putFact("commit", Checkout.commit());
         results.putFact("machine", Runner.machine());
-        results.putFact("java-stores", "the setup above");
         results.putFact("java", runner.java());
         results.putFact("etcd", Runner.etcd());
         results.putFact("disk", LogLocation.DISK.title());

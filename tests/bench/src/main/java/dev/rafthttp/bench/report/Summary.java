@@ -57,9 +57,8 @@ record Summary(Results results) {
                 + Lines.format("""
 
                         Medians of %s of `bin/rafthttp-bench report`. A bold figure beat every round of the others.
-                        Machine: %s; %s.
-                        """, results.fact("rounds"), results.fact("machine"), results.fact("java"))
-                + "The stores have a larger heap, and were measured with " + results.fact("java-stores") + ".\n";
+                        Machine: %s; %s, or a larger heap for the stores.
+                        """, results.fact("rounds"), results.fact("machine"), results.fact("java"));
     }
 
     private String storeRow(int groups) {
