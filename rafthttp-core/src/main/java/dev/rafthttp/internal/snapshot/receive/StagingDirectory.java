@@ -281,6 +281,8 @@ public final class StagingDirectory {
                 throw e.getCause();
             }
         }
+        // Thousands of the files may be claimed, and each addition scans all claims.
+        claimsOn(files::contains).forEach(claimed -> files.remove(claimed.path()));
         files.forEach(this::addUnused);
         isListed = true;
     }
