@@ -109,8 +109,8 @@ final class SnapshotBody extends InputStream {
         int read = in.read(target, offset, length);
         if (read >= 0) {
             bytes += read;
-            minRate.record(read);
             progress.accept(read);
+            minRate.record(read);
         }
         return read;
     }
