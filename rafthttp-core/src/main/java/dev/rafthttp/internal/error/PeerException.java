@@ -3,7 +3,7 @@ package dev.rafthttp.internal.error;
 import dev.rafthttp.RaftTransportException;
 import org.jspecify.annotations.Nullable;
 
-/** The failure of a stream, post or snapshot, with its {@link FailureReason}. */
+/** The failure of a stream, post or snapshot, or a stream's graceful close, with its {@link FailureReason}. */
 public final class PeerException extends RaftTransportException {
     private final FailureReason reason;
 

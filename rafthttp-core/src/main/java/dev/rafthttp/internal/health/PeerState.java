@@ -35,7 +35,7 @@ enum PeerState {
     enum Signal {
         /** A stream that this member dials opened or was heard, or a post succeeded. */
         REACHED,
-        /** The peer opened a stream for this member to write. */
+        /** The peer opened a stream for this member to write, or a silence ended on only such streams. */
         DIALED_IN,
         /** Either of those, while another stream that this member dials is still down. */
         PARTLY_REACHED,

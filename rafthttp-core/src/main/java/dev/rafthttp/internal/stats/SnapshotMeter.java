@@ -47,8 +47,8 @@ public final class SnapshotMeter {
     @GuardedBy("this") private long reportedNanos;
 
     /**
-     * The byte count from which the transfer rate is computed. Excludes bytes that were already stored when the
-     * transfer resumed.
+     * The basis of the rate, and the reported size of an inbound transfer. Excludes bytes that were already stored when
+     * the transfer resumed.
      */
     @GuardedBy("this") private long transferred;
 

@@ -45,8 +45,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Owns the directory of a {@link SnapshotReceiver}: creates it when needed, and enforces its space limit for all
  * snapshots in transit, incoming and outgoing. An unused partial file is kept so that its upload can resume. It is
- * deleted when it expires, when its space is needed, or when another upload of its group is complete. The transports of a relay
- * share one instance.
+ * deleted when it expires, when its space is needed, or when another upload of its group is complete. The transports
+ * of a relay share one instance.
  *
  * <p>Each file is <em>claimed</em> by one {@link StagedFile} at a time, and only that object writes or deletes it. Disk
  * access therefore needs no shared lock, and delays only the file's next claim. An unused file has a placeholder claim,
@@ -270,7 +270,7 @@ public final class StagingDirectory {
         return unused;
     }
 
-    /** Finds the unused files that an earlier process has left. */
+    /** Finds the unused files that an earlier process has left, or whose deletion has failed. */
     private void list() throws IOException {
         Set<Path> files = new TreeSet<>();
         if (!Files.notExists(root())) {
