@@ -421,9 +421,13 @@ final class ObservedGroup {
                 || (message.getType() == MessageType.MsgPreVote && isCatchingUp(from, now))) {
             return;
         }
+        boolean isTransfer = message.getContext().startsWith(TRANSFER);
+        if (isTransfer && electionTerm == 0) {
+            // Only a leader starts a transfer, so it has outlasted any earlier pre-votes.
+            electionFailed();
+        }
         ObservedElection current = election == null ? beginElection(now) : election;
-        current.voteRequested(
-                new MemberId(from), message.getTerm(), message.getContext().startsWith(TRANSFER));
+        current.voteRequested(new MemberId(from), message.getTerm(), isTransfer);
         candidate = from;
         campaignedAt = now;
         steppedDown |= isLeader(from);

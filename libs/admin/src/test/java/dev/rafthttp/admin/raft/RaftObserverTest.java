@@ -9,6 +9,7 @@ import static dev.rafthttp.raftpb.MessageType.MsgProp;
 import static dev.rafthttp.raftpb.MessageType.MsgVote;
 import static dev.rafthttp.raftpb.MessageType.MsgVoteResp;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.MemberId;
@@ -206,6 +207,21 @@ class RaftObserverTest extends ObserverFixture {
 
         assertThat(observer.status().leader()).contains(B);
         assertThat(election().transfer()).isTrue();
+    }
+
+    @Test
+    void shouldListTransferSeparatelyWhenPreVoteIsStillOpen() {
+        commit(0, A, 2, 5, B);
+        send(C, B, message(MsgPreVote, 3));
+        commit(0, A, 2, 6, B);
+        for (MemberId voter : List.of(A, C)) {
+            send(B, voter, message(MsgVote, 3).setContext(ByteString.copyFromUtf8("CampaignTransfer")));
+        }
+        commit(0, B, 3, 7, A, C);
+
+        assertThat(observer.status().elections())
+                .extracting(Election::initiator, Election::transfer, Election::outcome)
+                .containsExactly(tuple(Optional.of(B), true, "won"), tuple(Optional.of(C), false, "failed"));
     }
 
     @Test
