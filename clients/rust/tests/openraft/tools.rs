@@ -48,12 +48,15 @@ async fn shows_leader_term_lag_and_transfer() {
 
     a.raft.trigger().transfer_leader(b.id.clone()).await.unwrap();
     tap.expect(&["MsgTimeoutNow", &b.hex()]).await;
+    let mut elections = Vec::new();
     for member in [&a, &b, &c] {
         until(async || member.sidecar.status().await["leader"] == b.hex()).await;
         let status = member.sidecar.status().await;
         assert_eq!(number(&status["term"]), Some(b.metrics().current_term));
-        assert!(status["elections"].as_array().unwrap().iter().any(|election| election["transfer"] == true));
+        elections.extend(status["elections"].as_array().unwrap().clone());
     }
+    // One vote suffices, and the other voter may receive the new leader's entries before its vote request.
+    assert!(elections.iter().filter(|election| election["transfer"] == true).count() >= 2, "{elections:?}");
 }
 
 #[tokio::test]
