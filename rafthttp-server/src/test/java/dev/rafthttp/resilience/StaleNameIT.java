@@ -241,6 +241,21 @@ class StaleNameIT {
         assertUnreachable(one);
     }
 
+    @Test
+    void shouldNotReuseConnectionToSourceWhenPeerIsRemoved() throws IOException {
+        JettyRaftTransport one = startBoth(one("http://localhost"));
+        assertThat(requestStream(one, TWO, "")).isEqualTo(200);
+        assertDelivered(one);
+        // A post leaves its connection in the pool.
+        one.send(TestMessages.snapshot(1));
+        await().until(() -> !receiver.snapshots().isEmpty());
+
+        one.removePeer(TWO);
+        one.addPeer(TWO, List.of(URI.create("http://localhost:" + port)));
+
+        assertUnreachable(one);
+    }
+
     private JettyRaftTransport.Builder one(String schemeAndHostOfTwo) {
         return JettyRaftTransport.builder(ONE, new ClusterId(0xcafe))
                 .listen("127.0.0.1", 0)

@@ -46,9 +46,9 @@ public final class ClientTls {
      * @param files the TLS files for https peers, or empty to use the JVM defaults
      */
     public static HttpClientTransportOverHTTP transport(Optional<TlsReloader> files) {
-        return configure(files.<HttpClientTransportOverHTTP>map(
-                        tls -> new PeerTransport(tls, new ConcurrentHashMap<>()))
-                .orElseGet(() -> new HttpClientTransportOverHTTP(new PeerConnector((member, certificate) -> {}))));
+        return configure(
+                files.<HttpClientTransportOverHTTP>map(tls -> new PeerTransport(tls, new ConcurrentHashMap<>()))
+                        .orElseGet(() -> new MemberTransport(new PeerConnector((member, certificate) -> {}), false)));
     }
 
     /** Creates the HTTP transport for dialing peers with a user-supplied context. */
@@ -58,12 +58,12 @@ public final class ClientTls {
         tls.setSNIProvider(new ServerNames());
         PeerConnector connector = new PeerConnector((member, certificate) -> {});
         connector.setSslContextFactory(tls);
-        return configure(new TlsTransport(connector, given.clientCertAuth()));
+        return configure(new MemberTransport(connector, given.clientCertAuth()));
     }
 
     /** Returns whether the transport dials for a member that requires client certificates. */
     static boolean requiresHttps(HttpClientTransport transport) {
-        return transport instanceof TlsTransport tls && tls.isMutual;
+        return transport instanceof MemberTransport members && members.isMutual;
     }
 
     private static HttpClientTransportOverHTTP configure(HttpClientTransportOverHTTP transport) {
@@ -93,7 +93,7 @@ public final class ClientTls {
         if (origin.getTag() instanceof Certificates certificates) {
             return certificates.peer();
         }
-        return origin.getTag() instanceof MemberId member ? member : null;
+        return origin.getTag() instanceof PoolKey key ? key.member : null;
     }
 
     /**
@@ -113,10 +113,10 @@ public final class ClientTls {
         return isRejected;
     }
 
-    /** Discards the certificates that removed peers presented. */
+    /** Discards the certificates that removed peers presented, and prevents the reuse of their connections. */
     public static void forget(HttpClient client, Predicate<MemberId> isRemoved) {
-        if (client.getHttpClientTransport() instanceof PeerTransport transport) {
-            transport.presented.keySet().removeIf(isRemoved);
+        if (client.getHttpClientTransport() instanceof MemberTransport transport) {
+            transport.forget(isRemoved);
         }
     }
 
@@ -223,18 +223,52 @@ public final class ClientTls {
                 + certificate.getSerialNumber().toString(16) + ")";
     }
 
-    /** The transport of a member with TLS settings. */
-    private static class TlsTransport extends HttpClientTransportOverHTTP {
+    /**
+     * The tag by which Jetty pools a member's connections. It is compared by identity, so a member that is removed and
+     * added again gets none of the earlier connections, which may lead to an address that it no longer has.
+     */
+    private static final class PoolKey {
+        private final MemberId member;
+
+        PoolKey(MemberId member) {
+            this.member = member;
+        }
+    }
+
+    /** A transport that pools connections by member. Thread-safe. */
+    private static class MemberTransport extends HttpClientTransportOverHTTP {
+        private final Map<MemberId, PoolKey> keys = new ConcurrentHashMap<>();
         private final boolean isMutual;
 
-        TlsTransport(PeerConnector connector, boolean isMutual) {
+        MemberTransport(PeerConnector connector, boolean isMutual) {
             super(connector);
             this.isMutual = isMutual;
+        }
+
+        @Override
+        public Origin newOrigin(Request request) {
+            Origin origin = super.newOrigin(request);
+            return origin.getTag() instanceof MemberId peer
+                    ? new Origin(
+                            origin.getScheme(),
+                            origin.getAddress(),
+                            tagOf(peer, origin),
+                            origin.getProtocol(),
+                            origin.getTransport())
+                    : origin;
+        }
+
+        Object tagOf(MemberId peer, Origin origin) {
+            return keys.computeIfAbsent(peer, PoolKey::new);
+        }
+
+        void forget(Predicate<MemberId> isRemoved) {
+            keys.keySet().removeIf(isRemoved);
         }
     }
 
     /** A transport whose connections use the most recently loaded certificates. Thread-safe. */
-    private static final class PeerTransport extends TlsTransport {
+    private static final class PeerTransport extends MemberTransport {
         private final TlsReloader files;
         private final Map<MemberId, PeerCertificate> presented;
 
@@ -253,20 +287,20 @@ public final class ClientTls {
         }
 
         @Override
-        public Origin newOrigin(Request request) {
-            Origin origin = super.newOrigin(request);
-            return origin.getTag() instanceof MemberId peer && HttpScheme.HTTPS.is(origin.getScheme())
-                    ? new Origin(
-                            origin.getScheme(),
-                            origin.getAddress(),
-                            new Certificates(
-                                    peer,
-                                    files.files().binding().expectedNames(peer, List.of(URI.create(origin.asString()))),
-                                    files.material(),
-                                    presented.computeIfAbsent(peer, first -> new PeerCertificate())),
-                            origin.getProtocol(),
-                            origin.getTransport())
-                    : origin;
+        Object tagOf(MemberId peer, Origin origin) {
+            return HttpScheme.HTTPS.is(origin.getScheme())
+                    ? new Certificates(
+                            peer,
+                            files.files().binding().expectedNames(peer, List.of(URI.create(origin.asString()))),
+                            files.material(),
+                            presented.computeIfAbsent(peer, first -> new PeerCertificate()))
+                    : super.tagOf(peer, origin);
+        }
+
+        @Override
+        void forget(Predicate<MemberId> isRemoved) {
+            super.forget(isRemoved);
+            presented.keySet().removeIf(isRemoved);
         }
     }
 }
