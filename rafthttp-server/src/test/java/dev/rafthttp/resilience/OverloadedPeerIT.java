@@ -27,6 +27,13 @@ class OverloadedPeerIT extends ProxyFixture {
 
     @Test
     void shouldKeepStreamingWhenDialsTimeOutDuringStall() {
+        // Record only during the stall. Its connections resume one by one, so probes may then overtake a stream, and
+        // the lane tries batches before it returns to streaming.
+        proxy.filter = (headers, body) -> {
+            if (warnings().isEmpty()) {
+                requests.add(headers);
+            }
+        };
         proxy.tcp()
                 .beforeResponse(
                         () -> await().atMost(TIMEOUT).until(() -> !warnings().isEmpty()));
@@ -35,7 +42,7 @@ class OverloadedPeerIT extends ProxyFixture {
 
         await().atMost(TIMEOUT).until(() -> areAttached(false));
         assertThat(warnings()).isNotEmpty().noneMatch(line -> line.contains("proxy"));
-        assertThat(requests).noneMatch(request -> request.contains("/batch/"));
+        assertThat(requests).isNotEmpty().noneMatch(request -> request.contains("/batch/"));
     }
 
     @Test
