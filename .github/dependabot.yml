@@ -43,7 +43,7 @@ updates:
   # tests/bench/peers, which follows the newest etcd in .ci/etcd-versions. The other modules have no dependencies.
   - package-ecosystem: gomod
     directories:
-      - /apps/sidecar/src/test/raft-nodes/go
+      - /rafthttp-sidecar/src/test/raft-nodes/go
       - /examples/etcd-raft
       - /examples/hashicorp-raft
       - /examples/minimal/go
@@ -60,7 +60,7 @@ updates:
   # The requirements of clients/rust are minimums. Dependabot changes one only if it excludes the new version.
   - package-ecosystem: cargo
     directories:
-      - /apps/sidecar/src/test/raft-nodes/rust
+      - /rafthttp-sidecar/src/test/raft-nodes/rust
       - /clients/rust
       - /examples/openraft
       - /examples/raft-rs

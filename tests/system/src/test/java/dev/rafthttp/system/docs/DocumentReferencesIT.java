@@ -56,7 +56,7 @@ class DocumentReferencesIT {
     @Test
     void shouldFindEverySectionThatSafetyViolationsCite() {
         assertThat(files.stream()
-                        .filter(file -> file.startsWith("integrations/safety/src/main/"))
+                        .filter(file -> file.startsWith("extras/fault-testing/safety/src/main/"))
                         .flatMap(file -> find(SAFETY_SECTION, Checkout.resolve(file))))
                 .isNotEmpty()
                 .isSubsetOf(find(HEADING, Checkout.resolve("docs/guides/safety-checker.md"))

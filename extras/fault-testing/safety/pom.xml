@@ -7,7 +7,7 @@
     <groupId>dev.rafthttp</groupId>
     <artifactId>rafthttp-parent</artifactId>
     <version>0.3.0</version>
-    <relativePath>../../pom.xml</relativePath>
+    <relativePath>../../../pom.xml</relativePath>
   </parent>
 
   <artifactId>rafthttp-safety</artifactId>

@@ -8,25 +8,27 @@
     <groupId>dev.rafthttp</groupId>
     <artifactId>rafthttp-parent</artifactId>
     <version>0.3.0</version>
-    <relativePath>../../pom.xml</relativePath>
+    <relativePath>../../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>rafthttp-sidecar</artifactId>
-  <name>rafthttp sidecar</name>
-  <description>A sidecar that provides the Raft transport to nodes in any language through an HTTP API.</description>
-
-  <properties>
-    <test.forks>2</test.forks>
-  </properties>
+  <artifactId>rafthttp-nemesis</artifactId>
+  <name>rafthttp nemesis</name>
+  <description>
+    Fault testing for the sidecar and the relay: fault rules, safety checks, the nemesis, diagrams and the test cluster.
+  </description>
 
   <dependencies>
     <dependency>
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-admin</artifactId>
+      <artifactId>rafthttp-sidecar</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
-      <artifactId>rafthttp-session-protocol</artifactId>
+      <artifactId>rafthttp-relay</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-safety</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.rafthttp</groupId>
@@ -46,25 +48,26 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- Used by the example in docs/guides/operations.md. -->
-      <groupId>io.opentelemetry</groupId>
-      <artifactId>opentelemetry-sdk-testing</artifactId>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-sidecar</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-relay</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.networknt</groupId>
+      <artifactId>json-schema-validator</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.yaml</groupId>
+      <artifactId>snakeyaml</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>fixtures</id>
-            <phase>package</phase>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
 </project>

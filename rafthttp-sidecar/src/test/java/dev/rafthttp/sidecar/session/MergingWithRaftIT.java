@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class MergingWithRaftIT {
-    private static final String PROGRAMS = "apps/sidecar/src/test/raft-nodes/";
+    private static final String PROGRAMS = "rafthttp-sidecar/src/test/raft-nodes/";
     private static final int HISTORIES = 150;
 
     @TempDir
