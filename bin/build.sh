@@ -15,10 +15,10 @@ fail() {
     exit 1
 }
 
-# is_stale FILE: succeeds if FILE is missing or older than any POM or main source file.
+# is_stale FILE: succeeds if FILE is missing or older than any POM or main source file, at any depth.
 is_stale() {
-    [ ! -e "$1" ] || [ -n "$(find "$home"/pom.xml "$home"/*/pom.xml "$home"/*/*/pom.xml "$home"/*/src/main \
-        "$home"/*/*/src/main -type f -newer "$1" | head -n 1)" ]
+    [ ! -e "$1" ] || [ -n "$(cd "$home" && find . -type d \( -name .git -o -name target -o -path '*/src/test' \) -prune \
+        -o -type f \( -name pom.xml -o -path '*/src/main/*' \) -newer "$1" -print | head -n 1)" ]
 }
 
 # build MODULE FILE [MVN-OPTION]...: builds MODULE if FILE is stale. FILE is the last file that the build writes.

@@ -15,6 +15,8 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests when a checkout's {@code bin/rafthttp} triggers a build. Maven is replaced by a stub script; {@code .ci/run}
@@ -72,6 +74,26 @@ class CheckoutIT {
                 home.resolve(LAUNCHER), FileTime.from(Instant.now().plusSeconds(10)));
 
         assertThat(rafthttp("relay").stderr()).contains("the sources have changed");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "rafthttp-sidecar/src/main/java/A.java, true",
+        "extras/etcd-relay/pom.xml, true",
+        "extras/fault-testing/nemesis/pom.xml, true",
+        "extras/fault-testing/safety/src/main/java/A.java, true",
+        "extras/fault-testing/safety/src/test/java/A.java, false",
+        "tests/consumers/target/project/pom.xml, false"
+    })
+    void shouldRebuildOnlyWhenChangedFileIsSourceAtAnyDepth(String file, boolean isSource) throws IOException {
+        rafthttp("sidecar");
+        Files.createDirectories(home.resolve(file).getParent());
+        Files.setLastModifiedTime(
+                Files.createFile(home.resolve(file)),
+                FileTime.from(Instant.now().plusSeconds(10)));
+
+        assertThat(rafthttp("relay").stderr().contains("the sources have changed"))
+                .isEqualTo(isSource);
     }
 
     @Test
