@@ -73,7 +73,10 @@ module dev.rafthttp.core {
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.node to
+            dev.rafthttp.admin,
             dev.rafthttp.client,
+            dev.rafthttp.dashboard,
+            dev.rafthttp.microraft,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.peer to
