@@ -80,6 +80,9 @@ final class Replica {
         try {
             raft = build(groupId, barrier == null ? opened.store() : barrier, opened.restored(), options);
             checkPlacement();
+            if (opened.store() instanceof SharedStore.Log log) {
+                log.checkReplica(raft.getLocalEndpoint());
+            }
             Restoration.checkCapacity(raft);
         } catch (Throwable e) {
             discardIfUnstarted();

@@ -85,9 +85,11 @@ class EmbeddedDashboardIT {
         }
     }
 
-    private Member start(MemberEndpoint local) throws IOException {
+    private Member start(MemberEndpoint local, boolean isNew) throws IOException {
         URI url = FreeUrls.next();
-        MemberStore store = MemberStore.open(directory.resolve(local.toString()), CLUSTER, local.id());
+        Path data = directory.resolve(local.toString());
+        MemberStore store =
+                isNew ? MemberStore.create(data, CLUSTER, local.id()) : MemberStore.open(data, CLUSTER, local.id());
         MicroRaftGroups groups = MicroRaftGroups.builder(CLUSTER, local, endpoints)
                 .transport(transport -> transport.unreachableTimeout(Timeouts.LONG))
                 .transport(Dashboard.builder(url.getHost(), url.getPort())::addTo)
@@ -128,7 +130,7 @@ class EmbeddedDashboardIT {
     @Test
     void shouldShowLeadersAndOutageAndThenNoProblem() throws Exception {
         for (MemberEndpoint endpoint : endpoints) {
-            start(endpoint);
+            start(endpoint, true);
         }
         Member first = members.get(endpoints.get(0).id());
         try (Chromium browser = new Chromium()) {
@@ -144,7 +146,7 @@ class EmbeddedDashboardIT {
             assertLeadersAgreeWithMicroRaft(browser, first);
             browser.screenshot("library-1280-member-stopped");
 
-            start(endpoints.get(2));
+            start(endpoints.get(2), false);
             assertThat(page.locator("#events")).containsText("3 is reachable again");
             assertThat(page.locator("#headline")).hasText(HEALTHY);
             assertLeadersAgreeWithMicroRaft(browser, first);

@@ -209,7 +209,7 @@ public final class KvCluster implements AutoCloseable {
         KvNode node = new KvNode(
                 group,
                 id,
-                stores.computeIfAbsent(id, this::openStore).storage(),
+                stores.computeIfAbsent(id, this::createStore).storage(),
                 member -> member.transport(transport -> configure(id, transport)),
                 new Random(random.nextLong()));
         node.start();
@@ -238,9 +238,9 @@ public final class KvCluster implements AutoCloseable {
         }
     }
 
-    private MemberStore openStore(MemberId id) {
+    private MemberStore createStore(MemberId id) {
         try {
-            return MemberStore.open(directory.resolve(id.toString()), CLUSTER, id);
+            return MemberStore.create(directory.resolve(id.toString()), CLUSTER, id);
         } catch (IOException e) {
             throw new FatalException(String.valueOf(e.getMessage()), e);
         }

@@ -14,7 +14,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -66,9 +68,15 @@ public final class DataDirectory {
     private static void prepare(Path database, Path prepared, ClusterId cluster, MemberId member) throws IOException {
         Optional<RestoredRaftState> state =
                 Files.exists(database) ? SqliteReader.read(database, cluster, member) : Optional.empty();
-        try (MemberStore store = MemberStore.open(prepared, cluster, member)) {
-            // An earlier attempt may be out of date, because version 0.1 could still run after it.
-            store.delete(Envelope.NO_GROUP);
+        // An earlier attempt may be out of date, because version 0.1 could still run after it.
+        if (Files.exists(prepared)) {
+            try (Stream<Path> files = Files.walk(prepared)) {
+                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.delete(file);
+                }
+            }
+        }
+        try (MemberStore store = MemberStore.create(prepared, cluster, member)) {
             if (state.isPresent()) {
                 LOG.info("migrating {} to the new store", database);
                 store.importReplica(Envelope.NO_GROUP, state.get(), new KvOperations());

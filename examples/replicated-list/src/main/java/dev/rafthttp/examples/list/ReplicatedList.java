@@ -11,6 +11,7 @@ import io.microraft.RaftNode;
 import io.microraft.exception.RaftException;
 import io.microraft.statemachine.StateMachine;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,8 +22,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Replicates a list of words across three members, then adds a fourth member and prints its list. The members keep their
- * data in {@code list.rafthttp}, or in the directory given as an argument, so a second run continues from the first. In
+ * Replicates a list of words across three members, then adds a fourth member and prints its list. Without an argument, it
+ * creates a cluster in a new directory below {@code list.rafthttp}. Given that directory, it continues that cluster. In
  * production, each member would run in its own process.
  */
 public final class ReplicatedList {
@@ -35,11 +36,20 @@ public final class ReplicatedList {
     private ReplicatedList() {}
 
     public static void main(String[] args) throws IOException, InterruptedException {
-        Path data = Path.of(args.length > 0 ? args[0] : "list.rafthttp");
+        if (args.length > 0) {
+            run(Path.of(args[0]), false);
+        } else {
+            Path data = Files.createTempDirectory(Files.createDirectories(Path.of("list.rafthttp")), "cluster-");
+            run(data, true);
+            System.out.println("to continue this cluster, pass the argument " + data);
+        }
+    }
+
+    static void run(Path data, boolean isNew) throws IOException, InterruptedException {
         MemberEndpoint fourth = MemberEndpoint.of(4, "http://127.0.0.1:12394");
-        try (Member a = start(FOUNDERS.get(0), data.resolve("1"));
-                Member b = start(FOUNDERS.get(1), data.resolve("2"));
-                Member c = start(FOUNDERS.get(2), data.resolve("3"))) {
+        try (Member a = start(FOUNDERS.get(0), data, isNew);
+                Member b = start(FOUNDERS.get(1), data, isNew);
+                Member c = start(FOUNDERS.get(2), data, isNew)) {
             List<RaftNode> nodes = new ArrayList<>(List.of(a.node(), b.node(), c.node()));
             Object stored =
                     onLeader(nodes, leader -> leader.replicate("").join()).getResult();
@@ -48,7 +58,7 @@ public final class ReplicatedList {
             long written =
                     onLeader(nodes, leader -> leader.replicate("world").join()).getCommitIndex();
 
-            try (Member d = start(fourth, data.resolve("4"))) {
+            try (Member d = start(fourth, data, isNew)) {
                 nodes.add(d.node());
                 onLeader(nodes, leader -> add(leader, fourth));
 
@@ -65,9 +75,16 @@ public final class ReplicatedList {
         }
     }
 
-    private static Member start(MemberEndpoint local, Path directory) throws IOException {
-        MemberStore store = MemberStore.open(directory, CLUSTER, local.id());
+    private static Member start(MemberEndpoint local, Path data, boolean isNew) throws IOException {
+        Path directory = data.resolve(local.toString());
+        MemberStore store = isNew
+                ? MemberStore.create(directory, CLUSTER, local.id())
+                : MemberStore.open(directory, CLUSTER, local.id());
         MicroRaftMember member = MicroRaftMember.builder(CLUSTER, local, FOUNDERS)
+                .onFailure(cause -> {
+                    System.err.println("member " + local + " has stopped: " + cause.getMessage());
+                    System.exit(1);
+                })
                 .build(new Words(), OperationCodec.strings(), store.storage());
         member.start();
         return new Member(member, store);

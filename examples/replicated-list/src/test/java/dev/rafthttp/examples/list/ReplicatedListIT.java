@@ -24,7 +24,7 @@ class ReplicatedListIT {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         System.setOut(new PrintStream(printed, true, UTF_8));
         try {
-            ReplicatedList.main(new String[] {data.toString()});
+            ReplicatedList.run(data, true);
             ReplicatedList.main(new String[] {data.toString()});
         } finally {
             System.setOut(stdout);

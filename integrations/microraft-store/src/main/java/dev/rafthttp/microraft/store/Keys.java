@@ -22,6 +22,12 @@ final class Keys {
     /** A counter that each batch increments. If it is below the last batch's number, an earlier batch is missing. */
     static final byte[] BATCH_COUNT = {0, 0};
 
+    /**
+     * Marks a deleted replica, whose ID takes the place of the log index. It lies outside {@link #ofGroup}, so version
+     * 0.2 ignores it, and keeps it for a later upgrade.
+     */
+    static final byte TOMBSTONE = 0;
+
     static final byte ENDPOINT = 1;
     static final byte INITIAL_MEMBERS = 2;
     static final byte TERM = 3;
@@ -67,6 +73,14 @@ final class Keys {
 
     static Range ofGroup(long group) {
         return new Range(of(group, ENDPOINT), of(group, Byte.MAX_VALUE));
+    }
+
+    static byte[] ofTombstone(long group, long replica) {
+        return withPiece(of(group, TOMBSTONE, replica, 0), LAST_PIECE);
+    }
+
+    static Range ofTombstones(long group) {
+        return new Range(of(group, TOMBSTONE), of(group, ENDPOINT));
     }
 
     /** Returns the entries or chunks whose log index is in the given inclusive range. */

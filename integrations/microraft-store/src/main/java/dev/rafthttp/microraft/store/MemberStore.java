@@ -23,7 +23,9 @@ import org.rocksdb.RocksDBException;
  * before a quorum has synced it, and the groups of a member share each sync. Thread-safe.
  *
  * <pre>{@code
- * try (MemberStore store = MemberStore.open(directory, cluster, local.id());
+ * try (MemberStore store = isFirstStart
+ *                 ? MemberStore.create(directory, cluster, local.id())
+ *                 : MemberStore.open(directory, cluster, local.id());
  *         MicroRaftMember member = builder.build(stateMachine, operations, store.storage())) {
  *     member.start();
  *     ...
@@ -59,20 +61,33 @@ public final class MemberStore implements AutoCloseable {
     }
 
     /**
-     * Opens the store in a directory, and verifies all of it. If the directory is empty or missing, creates a store
-     * that only its owner can read.
+     * Creates a store that only its owner can read, for a member's first start. Call it only when an operator says that
+     * the member is new, never because {@link #open} has failed: a member that starts again without its votes and its
+     * log can make its groups lose acknowledged writes. After a crash during this call, either it or {@code open} works.
      *
-     * @throws IOException if the directory is damaged, has lost synced writes, is in use, contains other files, belongs
+     * @param directory an empty or missing directory
+     * @throws IOException if the directory contains a store or other files. It is then unchanged
+     */
+    public static MemberStore create(Path directory, ClusterId cluster, MemberId member) throws IOException {
+        return open(directory, cluster, member, true, RocksDB::syncWal);
+    }
+
+    /**
+     * Opens the store that {@link #create} has made, and verifies all of it.
+     *
+     * @throws IOException if the directory is empty or missing, is damaged, has lost synced writes, is in use, belongs
      *     to another member or cluster, or has a newer format. It is then unchanged, and the message names the cause
      */
     public static MemberStore open(Path directory, ClusterId cluster, MemberId member) throws IOException {
-        return open(directory, cluster, member, RocksDB::syncWal);
+        return open(directory, cluster, member, false, RocksDB::syncWal);
     }
 
-    static MemberStore open(Path path, ClusterId cluster, MemberId member, Database.Sync sync) throws IOException {
+    static MemberStore open(Path path, ClusterId cluster, MemberId member, boolean isNew, Database.Sync sync)
+            throws IOException {
         NativeLibrary.load();
         try {
-            StoreDirectory directory = StoreDirectory.open(path, cluster, member);
+            StoreDirectory directory =
+                    isNew ? StoreDirectory.create(path, cluster, member) : StoreDirectory.open(path, cluster, member);
             AutoCloseable opened = directory;
             try {
                 MemberStore store = new MemberStore(directory, new Database(directory, sync));
@@ -84,7 +99,9 @@ public final class MemberStore implements AutoCloseable {
                 throw e;
             }
         } catch (IOException | RocksDBException e) {
-            throw new IOException("cannot open the store in " + path + ": " + Database.describe(e), e);
+            throw new IOException(
+                    "cannot " + (isNew ? "create a" : "open the") + " store in " + path + ": " + Database.describe(e),
+                    e);
         }
     }
 
@@ -102,7 +119,7 @@ public final class MemberStore implements AutoCloseable {
             if (ReplicaReader.exists(database, group)) {
                 stored.add(group);
                 ReplicaReader.incompleteSnapshots(database, group).ifPresent(writer::deleteLater);
-            } else {
+            } else if (!database.isEmpty(Keys.ofGroup(group))) {
                 writer.deleteLater(Keys.ofGroup(group));
             }
         }
@@ -127,7 +144,12 @@ public final class MemberStore implements AutoCloseable {
         ReplicaFormat format = new ReplicaFormat(operations);
         ReplicaLog log = reserve("open", group, format);
         try {
-            RestoredRaftState restored = stored.contains(group) ? log.restore(database) : null;
+            RestoredRaftState restored = null;
+            if (stored.contains(group)) {
+                restored = log.restore(database);
+            } else {
+                log.readTombstones(database);
+            }
             // A failure before the reservation has not reached the log.
             database.checkUsable();
             return new SharedStore.Opened(log, restored);
@@ -171,7 +193,8 @@ public final class MemberStore implements AutoCloseable {
 
     /**
      * Deletes a group's data, if any, and waits until that is durable. The replica forgets its votes and its log, so it
-     * must have been removed from its group, and must not start again under the same replica ID.
+     * must have been removed from its group. The store keeps its ID as a tombstone, and refuses a new replica with that
+     * ID in that group.
      *
      * @param group the group ID, or 0 for the replica of a {@code MicroRaftMember}
      * @throws IllegalStateException if the store is closed, or the group's replica has not terminated. Wait for the
@@ -180,14 +203,22 @@ public final class MemberStore implements AutoCloseable {
      */
     public synchronized void delete(long group) throws IOException {
         checkUnused("delete", group);
-        writer.deleteLater(Keys.ofGroup(group));
         writer.syncAll();
+        if (!stored.contains(group)) {
+            return;
+        }
+        try {
+            long replica = new ReplicaReader(database, group, ReplicaFormat.UNDECODED).replicaId();
+            writer.sync(writer.put(group, Keys.ofTombstone(group, replica), new byte[0], Keys.ofGroup(group)));
+        } catch (RocksDBException e) {
+            throw new IOException(cannot("delete", group) + Database.describe(e), e);
+        }
         stored.remove(group);
     }
 
     /**
      * Copies a replica's state from another {@code RaftStore}, and waits until it is durable. After a crash, the store
-     * contains all of it or nothing.
+     * contains all of it or nothing. The replica may have the ID of a deleted one.
      *
      * @param group the group ID, or 0 for the replica of a {@code MicroRaftMember}
      * @throws IllegalStateException if the store is closed, or the group has stored data or a replica

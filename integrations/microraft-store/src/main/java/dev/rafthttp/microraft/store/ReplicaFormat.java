@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * produces, which includes the URLs. Immutable.
  *
  * <ul>
+ *   <li>{@code TOMBSTONE}: nothing.
  *   <li>{@code ENDPOINT}: a member list with the replica, as a voter or not.
  *   <li>{@code INITIAL_MEMBERS}: a member list. It is written last, and so marks a replica's existence.
  *   <li>{@code TERM}: the term (4 bytes), and a member list with the vote, if any.
@@ -35,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaFormat {
     private static final RaftModelFactory MODELS = new DefaultRaftModelFactory();
     private static final int SNAPSHOT_HEADER_BYTES = Long.BYTES + 2 * Integer.BYTES;
+
+    /** Leaves operations and chunks as bytes, for the store's own work, in which it has no codec. */
+    static final ReplicaFormat UNDECODED = new ReplicaFormat(new Bytes());
 
     private final OperationCodec operations;
     private final RaftpbMapping mapping;
@@ -145,5 +149,27 @@ final class ReplicaFormat {
                 .setGroupMembersView(members)
                 .setSnapshotChunks(chunks)
                 .build();
+    }
+
+    private static final class Bytes implements OperationCodec {
+        @Override
+        public ByteString write(Object operation) {
+            return (ByteString) operation;
+        }
+
+        @Override
+        public Object read(ByteString operation) {
+            return operation;
+        }
+
+        @Override
+        public ByteString writeChunk(Object chunk) {
+            return (ByteString) chunk;
+        }
+
+        @Override
+        public Object readChunk(ByteString chunk) {
+            return chunk;
+        }
     }
 }

@@ -1,7 +1,10 @@
 package dev.rafthttp.microraft.store;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.microraft.MemberEndpoint;
 import dev.rafthttp.microraft.internal.SharedStore;
+import io.microraft.RaftEndpoint;
 import io.microraft.model.log.LogEntry;
 import io.microraft.model.log.RaftGroupMembersView;
 import io.microraft.model.log.SnapshotChunk;
@@ -11,8 +14,10 @@ import io.microraft.model.persistence.RaftTermPersistentState;
 import io.microraft.persistence.RestoredRaftState;
 import java.io.IOException;
 import java.util.BitSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -33,6 +38,9 @@ final class ReplicaLog implements SharedStore.Log {
 
     /** By log index. A replica may take a snapshot of its own while it receives a later one. */
     private final NavigableMap<Long, IncompleteSnapshot> incomplete = new TreeMap<>();
+
+    /** The IDs that a new replica must not have. Empty if the group has a stored replica. */
+    private final Set<Long> deletedReplicas = new HashSet<>();
 
     /** The index of the complete snapshot, or 0. */
     private long snapshotIndex;
@@ -72,6 +80,19 @@ final class ReplicaLog implements SharedStore.Log {
             }
         }
         return state;
+    }
+
+    void readTombstones(Database database) throws IOException, RocksDBException {
+        database.scan(Keys.ofTombstones(group), (replica, empty) -> deletedReplicas.add(replica));
+    }
+
+    @Override
+    public void checkReplica(RaftEndpoint local) {
+        if (deletedReplicas.contains(MemberEndpoint.idOf(local))) {
+            throw new IllegalArgumentException("cannot start replica " + local
+                    + (group == Envelope.NO_GROUP ? "" : " of group " + Long.toUnsignedString(group))
+                    + ": it was deleted from this store, and has forgotten its votes; use a new replica ID");
+        }
     }
 
     @SuppressWarnings("unchecked") // A snapshot's operation is its list of chunks.

@@ -1,5 +1,6 @@
 package dev.rafthttp.microraft.store;
 
+import dev.rafthttp.microraft.MemberEndpoint;
 import io.microraft.model.log.LogEntry;
 import io.microraft.model.log.SnapshotEntry;
 import io.microraft.persistence.RestoredRaftState;
@@ -42,6 +43,10 @@ final class ReplicaReader {
                 format.readTerm(database.get(Keys.of(group, Keys.TERM))),
                 snapshot,
                 readEntries(snapshot));
+    }
+
+    long replicaId() throws IOException, RocksDBException {
+        return MemberEndpoint.idOf(format.readEndpoint(require(Keys.ENDPOINT)).getLocalEndpoint());
     }
 
     private byte[] require(byte kind) throws IOException, RocksDBException {

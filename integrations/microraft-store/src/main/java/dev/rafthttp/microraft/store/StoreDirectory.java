@@ -46,13 +46,39 @@ final class StoreDirectory implements AutoCloseable {
         lock = SafeFiles.openPrivate(path.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     }
 
-    /** Locks the directory, and creates the database or checks its owner. */
-    static StoreDirectory open(Path path, ClusterId cluster, MemberId member) throws IOException, RocksDBException {
+    /** Locks a directory without a store, and creates the database. */
+    static StoreDirectory create(Path path, ClusterId cluster, MemberId member) throws IOException, RocksDBException {
         SafeFiles.createDirectories(path);
-        Path real = path.toRealPath();
-        if (!Files.exists(real.resolve("db/OWNER"))) {
-            checkEmpty(real);
+        checkUnused(path);
+        return lock(path, cluster, member, StoreDirectory::createDatabase);
+    }
+
+    /** Locks a store's directory, and checks its owner. */
+    static StoreDirectory open(Path path, ClusterId cluster, MemberId member) throws IOException, RocksDBException {
+        if (!isStore(path)) {
+            boolean isMissing = Files.notExists(path);
+            if (!isMissing) {
+                checkUnused(path);
+            }
+            throw new IOException("the directory is " + (isMissing ? "missing" : "empty")
+                    + ". If this is the member's first start, call MemberStore.create. Otherwise its store is lost or"
+                    + " misplaced: correct the path, or replace the member under a new ID");
         }
+        return lock(path, cluster, member, StoreDirectory::checkOwner);
+    }
+
+    private static boolean isStore(Path path) {
+        return Files.exists(path.resolve("db/OWNER"));
+    }
+
+    @FunctionalInterface
+    private interface Step {
+        void run(StoreDirectory directory) throws IOException, RocksDBException;
+    }
+
+    private static StoreDirectory lock(Path path, ClusterId cluster, MemberId member, Step first)
+            throws IOException, RocksDBException {
+        Path real = path.toRealPath();
         if (!LOCKED.add(real)) {
             throw new IOException("it is already open in this process");
         }
@@ -64,7 +90,10 @@ final class StoreDirectory implements AutoCloseable {
             throw e;
         }
         try {
-            directory.claim();
+            if (directory.lock.tryLock() == null) {
+                throw new IOException("another process is using it");
+            }
+            first.run(directory);
             return directory;
         } catch (Throwable e) {
             directory.close();
@@ -73,7 +102,10 @@ final class StoreDirectory implements AutoCloseable {
     }
 
     /** A mistyped path, or the directory of another kind of store, must not pass for a new member's. */
-    private static void checkEmpty(Path path) throws IOException {
+    private static void checkUnused(Path path) throws IOException {
+        if (isStore(path)) {
+            throw new IOException("it already contains one; after a member's first start, call MemberStore.open");
+        }
         if (Files.exists(path.resolve("db")) || Files.exists(path.resolve("synced"))) {
             throw new IOException("it is damaged, or not a store: db/OWNER is missing");
         }
@@ -85,13 +117,7 @@ final class StoreDirectory implements AutoCloseable {
         }
     }
 
-    private void claim() throws IOException, RocksDBException {
-        if (lock.tryLock() == null) {
-            throw new IOException("another process is using it");
-        }
-        if (!Files.exists(database())) {
-            create();
-        }
+    private void checkOwner() throws IOException {
         byte[] line = SafeFiles.read(database().resolve("OWNER"), 1 << 10).orElse(new byte[0]);
         Matcher owner = OWNER.matcher(new String(line, StandardCharsets.UTF_8));
         if (!owner.matches()) {
@@ -110,7 +136,9 @@ final class StoreDirectory implements AutoCloseable {
         return "member " + member + " of cluster " + cluster;
     }
 
-    private void create() throws IOException, RocksDBException {
+    private void createDatabase() throws IOException, RocksDBException {
+        // Another process may have been faster.
+        checkUnused(path);
         Path prepared = path.resolve("db.new");
         SafeFiles.createDirectories(prepared);
         for (Path leftover : SafeFiles.list(prepared).keySet()) {

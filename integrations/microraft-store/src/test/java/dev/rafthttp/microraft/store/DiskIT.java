@@ -65,8 +65,7 @@ class DiskIT {
     @Test
     void shouldLetOtherWritesPassWhenChunkIsLarge() throws IOException {
         AtomicInteger syncs = new AtomicInteger();
-        try (MemberStore store =
-                MemberStore.open(directory, Models.CLUSTER, Models.MEMBER, rocks -> syncs.incrementAndGet())) {
+        try (MemberStore store = Models.open(directory, Models.MEMBER, rocks -> syncs.incrementAndGet())) {
             Models.create(store, 7).persistSnapshotChunk(Models.chunk(1, 1, 0, 1, "x".repeat(100 * MIB)));
         }
 
@@ -104,7 +103,7 @@ class DiskIT {
             Path path = directory.resolve("round-" + round);
             SimulatedDisk disk = new SimulatedDisk(path, random);
             long[] synced = {0};
-            try (MemberStore store = MemberStore.open(path, Models.CLUSTER, Models.MEMBER, disk)) {
+            try (MemberStore store = Models.open(path, Models.MEMBER, disk)) {
                 SharedStore.Log log = Models.create(store, 7);
                 int last = 90 + random.nextInt(80);
                 assertThatThrownBy(() -> {

@@ -29,6 +29,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -38,6 +39,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.RocksDBException;
 
 class MemberStoreTest {
@@ -64,8 +67,52 @@ class MemberStoreTest {
 
             assertThat(restarted.getTerm().getTerm()).isEqualTo(2);
             assertThat(restarted.replicate("second").join().getCommitIndex()).isEqualTo(4);
-            assertThat(add(groups, store, 8).join().getTerm().getTerm()).isEqualTo(1);
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> add(groups, store, 8))
+                    .withMessageStartingWith("cannot start replica 1 of group 8: it was deleted");
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, 7, -1})
+    void shouldRefuseOnlyDeletedIdsUnlessTheyAreImported(long group) throws IOException {
+        try (MemberStore store = Models.open(directory)) {
+            for (MemberEndpoint replica : List.of(local, Models.endpoint(-2))) {
+                store.importReplica(group, RestoredStates.of(replica, List.of(replica), 1), OperationCodec.strings());
+                store.delete(group);
+            }
+            store.delete(group);
+        }
+        try (MemberStore store = Models.open(directory)) {
+            assertThat(store.groups()).isEmpty();
+            Models.open(store, 8).log().checkReplica(local);
+            SharedStore.Log log = Models.open(store, group).log();
+            log.checkReplica(Models.endpoint(3));
+            assertThatIllegalArgumentException().isThrownBy(() -> log.checkReplica(local));
+            assertThatIllegalArgumentException().isThrownBy(() -> log.checkReplica(Models.endpoint(-2)));
+            log.close();
+
+            store.importReplica(group, RestoredStates.of(local, List.of(local), 1), OperationCodec.strings());
+            Models.open(store, group).log().checkReplica(local);
+        }
+    }
+
+    @Test
+    void shouldNeitherOpenAbsentStoreNorCreateExistingOne() throws IOException {
+        for (Path absent : List.of(directory, directory.resolve("missing"))) {
+            assertThatThrownBy(() -> MemberStore.open(absent, Models.CLUSTER, Models.MEMBER))
+                    .isInstanceOf(IOException.class)
+                    .hasMessageContainingAll(absent.toString(), "first start", "lost or misplaced");
+        }
+        assertThat(directory).isEmptyDirectory();
+
+        MemberStore.create(directory, Models.CLUSTER, Models.MEMBER).close();
+        Map<Path, Integer> created = Directories.hashes(directory);
+
+        assertThatThrownBy(() -> MemberStore.create(directory, Models.CLUSTER, Models.MEMBER))
+                .hasMessageContaining("it already contains one");
+        assertThat(Directories.hashes(directory)).isEqualTo(created);
+        MemberStore.open(directory, Models.CLUSTER, Models.MEMBER).close();
     }
 
     @Test
@@ -154,7 +201,7 @@ class MemberStoreTest {
     void shouldFailEveryReplicaWithoutRetryWhenOneSyncFails() throws IOException {
         AtomicInteger syncsLeft = new AtomicInteger(1000);
         Set<Long> failed = ConcurrentHashMap.newKeySet();
-        try (MemberStore store = MemberStore.open(directory, Models.CLUSTER, Models.MEMBER, rocks -> {
+        try (MemberStore store = Models.open(directory, Models.MEMBER, rocks -> {
                     if (syncsLeft.decrementAndGet() == 0) {
                         throw new RocksDBException("I/O error");
                     }
@@ -208,7 +255,7 @@ class MemberStoreTest {
         int attempts = 0;
         while (!isImported) {
             AtomicInteger syncsLeft = new AtomicInteger(++attempts);
-            try (MemberStore store = MemberStore.open(target, Models.CLUSTER, Models.MEMBER, rocks -> {
+            try (MemberStore store = Models.open(target, Models.MEMBER, rocks -> {
                 if (syncsLeft.decrementAndGet() == 0) {
                     throw new RocksDBException("killed");
                 }
@@ -263,6 +310,8 @@ class MemberStoreTest {
         Files.createDirectory(directory.resolve("lost+found"));
         Files.writeString(Files.createDirectory(directory.resolve("db.new")).resolve("CURRENT"), "torn");
 
+        assertThatThrownBy(() -> MemberStore.open(directory, Models.CLUSTER, Models.MEMBER))
+                .hasMessageContaining("the directory is empty");
         try (MemberStore store = Models.open(directory)) {
             Models.create(store, 7);
 

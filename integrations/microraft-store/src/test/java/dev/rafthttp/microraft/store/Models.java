@@ -17,12 +17,14 @@ import io.microraft.model.persistence.RaftEndpointPersistentState;
 import io.microraft.model.persistence.RaftTermPersistentState;
 import io.microraft.persistence.RestoredRaftState;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.RocksDB;
 
 /** Creates MicroRaft's model objects, and describes them in a form that can be compared. */
 final class Models {
@@ -32,8 +34,13 @@ final class Models {
 
     private Models() {}
 
+    /** Creates the store at the first call. A test, unlike a service, knows that it has lost no disk. */
     static MemberStore open(Path directory) throws IOException {
-        return MemberStore.open(directory, CLUSTER, MEMBER);
+        return open(directory, MEMBER, RocksDB::syncWal);
+    }
+
+    static MemberStore open(Path directory, MemberId member, Database.Sync sync) throws IOException {
+        return MemberStore.open(directory, CLUSTER, member, Files.notExists(directory.resolve("db")), sync);
     }
 
     static SharedStore.Opened open(MemberStore store, long group) throws IOException {

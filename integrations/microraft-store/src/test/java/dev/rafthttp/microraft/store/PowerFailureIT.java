@@ -152,7 +152,7 @@ class PowerFailureIT {
         for (MemberEndpoint local : endpoints) {
             Path path = directory.resolve(local.toString());
             SimulatedDisk disk = new SimulatedDisk(path, new Random(random.nextLong()));
-            MemberStore store = MemberStore.open(path, Models.CLUSTER, local.id(), disk);
+            MemberStore store = Models.open(path, local.id(), disk);
             MicroRaftGroups host =
                     MicroRaftGroups.builder(Models.CLUSTER, local, endpoints).build(OperationCodec.strings());
             members.add(new Member(disk, store, host));

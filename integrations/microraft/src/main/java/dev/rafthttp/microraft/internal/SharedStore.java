@@ -2,6 +2,7 @@ package dev.rafthttp.microraft.internal;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import io.microraft.RaftEndpoint;
 import io.microraft.model.log.SnapshotEntry;
 import io.microraft.persistence.RaftStore;
 import io.microraft.persistence.RestoredRaftState;
@@ -29,6 +30,13 @@ public interface SharedStore<C> {
 
     /** One replica's part of the store. Its writes become durable in order. Confined to the replica's executor. */
     interface Log extends RaftStore {
+        /**
+         * Checks that a replica may start with this log.
+         *
+         * @throws IllegalArgumentException if a replica of this group with the same ID was deleted from the store
+         */
+        void checkReplica(RaftEndpoint local);
+
         /**
          * Like {@link #flush}, but does not wait.
          *

@@ -30,7 +30,7 @@ public final class MicroRaftGroupsStore implements ObjLongConsumer<byte[]>, Clos
                 .mapToObj(i -> MemberEndpoint.of(i + 1L, "http://127.0.0.1:" + ports.get(i)))
                 .toList();
         for (MemberEndpoint local : endpoints) {
-            stores.add(MemberStore.open(directory.resolve(local.toString()), MicroRaftStore.CLUSTER, local.id()));
+            stores.add(MemberStore.create(directory.resolve(local.toString()), MicroRaftStore.CLUSTER, local.id()));
             members.add(MicroRaftGroups.builder(MicroRaftStore.CLUSTER, local, endpoints)
                     .build(new Bytes()));
         }

@@ -34,7 +34,7 @@ abstract class MicroRaftStore implements ObjLongConsumer<byte[]>, Closeable {
         RaftGroup group = RaftGroup.of(CLUSTER, members);
         for (int i = 0; i < MEMBERS; i++) {
             int index = i;
-            MemberStore store = MemberStore.open(directory.resolve("member-" + i), CLUSTER, members.get(i));
+            MemberStore store = MemberStore.create(directory.resolve("member-" + i), CLUSTER, members.get(i));
             stores.add(store);
             KvNode node = new KvNode(
                     group,

@@ -41,7 +41,7 @@ class ModulePathTest {
 
     @Test
     void shouldOpenStore(@TempDir Path directory) throws Exception {
-        try (MemberStore store = MemberStore.open(directory, new ClusterId(1), new MemberId(1))) {
+        try (MemberStore store = MemberStore.create(directory, new ClusterId(1), new MemberId(1))) {
             assertEquals(Set.of(), store.groups());
         }
     }

@@ -59,19 +59,19 @@ class MicroRaftGuideIT {
 
     @Test
     void shouldKeepWordsWhenMembersRestartAndOneIsReplaced() throws IOException {
-        start(1, 2, 3);
+        start(true, 1, 2, 3);
         typeAtLeader("hello");
         awaitOutput("words: hello");
         assertThat(get("http://127.0.0.1:8081/")).contains("<html");
         assertThat(get("http://127.0.0.1:8081/v1/status")).contains("\"leader\"");
 
         stop(1, 2, 3);
-        start(1, 2, 3);
+        start(false, 1, 2, 3);
         awaitOutput("words: hello");
 
         stop(3);
         typeAtLeader("REMOVE_MEMBER 3");
-        start(4);
+        start(true, 4);
         typeAtLeader("ADD_LEARNER 4");
         awaitOutput("words: hello");
         typeAtLeader("ADD_OR_PROMOTE_TO_FOLLOWER 4");
@@ -82,11 +82,14 @@ class MicroRaftGuideIT {
         awaitOutput("world");
     }
 
-    private void start(int... ids) throws IOException {
+    private void start(boolean isNew, int... ids) throws IOException {
         for (int id : ids) {
             List<String> words =
                     new ArrayList<>(Jvm.source(directory.resolve("Words.java")).words());
             words.add(Integer.toString(id));
+            if (isNew) {
+                words.add("new");
+            }
             Path log = Files.createTempFile(directory, "member-" + id, ".log");
             members.put(id, Command.of(loopback.command(words)).in(directory).start(log));
         }

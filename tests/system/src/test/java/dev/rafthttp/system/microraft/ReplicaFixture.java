@@ -103,7 +103,7 @@ abstract class ReplicaFixture extends SidecarFixture {
 
     private MemberStore openStore(int id) {
         try {
-            MemberStore store = MemberStore.open(
+            MemberStore store = MemberStore.create(
                     Files.createTempDirectory(directory, "store"),
                     Sidecars.CLUSTER,
                     endpoint(id).id());
