@@ -819,7 +819,8 @@ components:
       properties:
         kind:
           description: >-
-            A stable identifier; a release may add more. The critical ones are `removed`, `dialect_mismatch`,
+            A stable identifier; a release may add more. The critical ones are `removed`, `member_stopped`,
+            `replica_failed`, `dialect_mismatch`,
             `no_leader`, `no_quorum`, `unrouted`, `certificate_expired`, `certificate_unusable`, `leaderless_groups`,
             `unreachable`, `unresponsive`, `snapshot_failing` and `snapshot_dir_full`. The warnings are
             `certificate_untrusted`, `certificate_expiring` (in the last quarter of its lifetime, with less than 30

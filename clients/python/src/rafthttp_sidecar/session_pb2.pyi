@@ -7,13 +7,14 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 DESCRIPTOR: _descriptor.FileDescriptor
 
 class FromNode(_message.Message):
-    __slots__ = ("hello", "send_snapshot", "fetch_snapshot", "message", "membership", "ping", "chunk", "end", "result")
+    __slots__ = ("hello", "send_snapshot", "fetch_snapshot", "message", "membership", "ping", "problems", "chunk", "end", "result")
     HELLO_FIELD_NUMBER: _ClassVar[int]
     SEND_SNAPSHOT_FIELD_NUMBER: _ClassVar[int]
     FETCH_SNAPSHOT_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     MEMBERSHIP_FIELD_NUMBER: _ClassVar[int]
     PING_FIELD_NUMBER: _ClassVar[int]
+    PROBLEMS_FIELD_NUMBER: _ClassVar[int]
     CHUNK_FIELD_NUMBER: _ClassVar[int]
     END_FIELD_NUMBER: _ClassVar[int]
     RESULT_FIELD_NUMBER: _ClassVar[int]
@@ -23,10 +24,11 @@ class FromNode(_message.Message):
     message: RaftMessage
     membership: Membership
     ping: Ping
+    problems: Problems
     chunk: bytes
     end: End
     result: Result
-    def __init__(self, hello: _Optional[_Union[Hello, _Mapping]] = ..., send_snapshot: _Optional[_Union[SendSnapshot, _Mapping]] = ..., fetch_snapshot: _Optional[_Union[FetchSnapshot, _Mapping]] = ..., message: _Optional[_Union[RaftMessage, _Mapping]] = ..., membership: _Optional[_Union[Membership, _Mapping]] = ..., ping: _Optional[_Union[Ping, _Mapping]] = ..., chunk: _Optional[bytes] = ..., end: _Optional[_Union[End, _Mapping]] = ..., result: _Optional[_Union[Result, _Mapping]] = ...) -> None: ...
+    def __init__(self, hello: _Optional[_Union[Hello, _Mapping]] = ..., send_snapshot: _Optional[_Union[SendSnapshot, _Mapping]] = ..., fetch_snapshot: _Optional[_Union[FetchSnapshot, _Mapping]] = ..., message: _Optional[_Union[RaftMessage, _Mapping]] = ..., membership: _Optional[_Union[Membership, _Mapping]] = ..., ping: _Optional[_Union[Ping, _Mapping]] = ..., problems: _Optional[_Union[Problems, _Mapping]] = ..., chunk: _Optional[bytes] = ..., end: _Optional[_Union[End, _Mapping]] = ..., result: _Optional[_Union[Result, _Mapping]] = ...) -> None: ...
 
 class ToNode(_message.Message):
     __slots__ = ("welcome", "loss", "snapshot_offer", "message", "membership_result", "ping", "draining", "chunk", "end", "ready", "waiting", "result", "goodbye")
@@ -129,6 +131,14 @@ class Member(_message.Message):
     dialect: Member.Dialect
     name: str
     def __init__(self, id: _Optional[int] = ..., urls: _Optional[_Iterable[str]] = ..., status: _Optional[_Union[Member.Status, str]] = ..., dialect: _Optional[_Union[Member.Dialect, str]] = ..., name: _Optional[str] = ...) -> None: ...
+
+class Problems(_message.Message):
+    __slots__ = ("replicas", "stop_cause")
+    REPLICAS_FIELD_NUMBER: _ClassVar[int]
+    STOP_CAUSE_FIELD_NUMBER: _ClassVar[int]
+    replicas: _containers.RepeatedScalarFieldContainer[str]
+    stop_cause: str
+    def __init__(self, replicas: _Optional[_Iterable[str]] = ..., stop_cause: _Optional[str] = ...) -> None: ...
 
 class Loss(_message.Message):
     __slots__ = ("member", "groups", "reason", "detail")

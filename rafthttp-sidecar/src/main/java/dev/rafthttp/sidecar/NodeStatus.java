@@ -16,6 +16,7 @@ import dev.rafthttp.admin.member.SendFailures;
 import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.admin.state.SnapshotSpace;
+import dev.rafthttp.internal.node.ProblemTable;
 import dev.rafthttp.sidecar.peers.MemberNames;
 import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.sidecar.session.SessionReports;
@@ -104,6 +105,11 @@ final class NodeStatus implements AdminApi.Subject {
         return transport.threads();
     }
 
+    @Override
+    public ProblemTable.Report nodeProblems() {
+        return sessions.problems();
+    }
+
     /**
      * Reports that the sidecar is not ready while no node is attached. The peer port needs no check, because the
      * sidecar binds it before starting the API.
@@ -141,6 +147,7 @@ final class NodeStatus implements AdminApi.Subject {
         Map<MemberId, String> allNames = names.includingFormer();
         Diagnosis diagnosis = new Diagnosis(member -> allNames.getOrDefault(member, member.toString()));
         status.removed().ifPresent(diagnosis::removed);
+        diagnosis.node(nodeProblems());
         diagnosis.tls(tls);
         failures.addTo(diagnosis);
         snapshotSpace.addTo(diagnosis);

@@ -6,11 +6,14 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonObject;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.node.NodeProblems;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.Member;
 import dev.rafthttp.sidecar.fixture.SidecarPair;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.fixture.TestNode;
+import dev.rafthttp.sidecarclient.SidecarClient;
 import java.nio.file.Files;
 import org.junit.jupiter.api.Test;
 
@@ -81,5 +84,43 @@ class NodeStatusTest extends SidecarPair {
         running.add(0, sender().sendSnapshot(new Envelope(Sidecars.B, 7, Sidecars.snapshot(60_000))));
         receiver().nextSnapshot();
         assertThat(status(nodeB).get("problems").toString()).doesNotContain("snapshot_dir_full");
+    }
+
+    @Test
+    void shouldShowProblemsOfJavaNodeAfterReconnectAndKeepCauseOfStop() throws Exception {
+        SidecarOptions options = optionsOfA();
+        Sidecar first = start(options);
+        SidecarClient client = SidecarClient.builder(
+                        nodeA, Sidecars.A, options.cluster().id())
+                .build(envelope -> RaftCallback.ACCEPTED);
+        running.add(0, client);
+        NodeProblems problems = NodeProblems.of(client);
+        problems.set(7, "Group 7 stopped at index 3");
+        client.start();
+        await().atMost(AWAIT_TIMEOUT).until(() -> problemsOfA().contains("Group 7 stopped at index 3"));
+
+        problems.set(8, "Group 8 stopped");
+        problems.clear(7);
+        await().atMost(AWAIT_TIMEOUT).until(() -> !problemsOfA().contains("Group 7"));
+        first.close();
+        start(options);
+        await().atMost(AWAIT_TIMEOUT)
+                .ignoreExceptions()
+                .until(() -> problemsOfA().contains("Group 8 stopped"));
+        assertThat(get(nodeA.resolve("/readyz")).statusCode()).isEqualTo(200);
+
+        problems.memberStopped("the disk is full");
+
+        assertThat(client.stopped()).succeedsWithin(AWAIT_TIMEOUT);
+        await().atMost(AWAIT_TIMEOUT).until(() -> problemsOfA().contains("no_node"));
+        assertThat(problemsOfA()).contains("This member has stopped: the disk is full", "Group 8 stopped");
+        assertThat(get(nodeA.resolve("/readyz")).statusCode()).isEqualTo(503);
+
+        attach(options);
+        await().atMost(AWAIT_TIMEOUT).until(() -> !problemsOfA().contains("stopped"));
+    }
+
+    private String problemsOfA() throws Exception {
+        return status(nodeA).get("problems").toString();
     }
 }

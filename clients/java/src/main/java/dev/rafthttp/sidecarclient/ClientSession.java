@@ -12,12 +12,14 @@ import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.node.CallbackNode;
+import dev.rafthttp.internal.node.ProblemTable;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.FromNode;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.session.Hello;
 import dev.rafthttp.session.Membership;
 import dev.rafthttp.session.Ping;
+import dev.rafthttp.session.Problems;
 import dev.rafthttp.session.RaftMessage;
 import dev.rafthttp.session.Result;
 import dev.rafthttp.session.ToNode;
@@ -38,6 +40,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -68,6 +71,7 @@ final class ClientSession {
     private final Queue<CompletableFuture<Result>> membershipResults = new ConcurrentLinkedQueue<>();
     private final Set<CompletableFuture<?>> operations = ConcurrentHashMap.newKeySet();
     private final CompletableFuture<Exception> ended = new CompletableFuture<>();
+    private final AtomicBoolean areProblemsQueued = new AtomicBoolean();
     private volatile CompletableFuture<?> lastMembershipResult = CompletableFuture.completedFuture(null);
     private volatile CompletableFuture<Void> pause = new CompletableFuture<>();
     private volatile Welcome welcome = Welcome.getDefaultInstance();
@@ -199,6 +203,21 @@ final class ClientSession {
 
     void send(Membership membership) {
         outbox.offer(() -> FromNode.newBuilder().setMembership(membership).build(), 0, true);
+    }
+
+    /** Queues the node's problems. They are read when they are written, so a burst of changes needs one frame. */
+    void send(ProblemTable problems) {
+        if (!areProblemsQueued.getAndSet(true)) {
+            outbox.offer(() -> dequeueProblems(problems), 0, true);
+        }
+    }
+
+    private FromNode dequeueProblems(ProblemTable problems) {
+        areProblemsQueued.set(false);
+        ProblemTable.Report report = problems.report();
+        Problems.Builder frame = Problems.newBuilder().addAllReplicas(report.replicas());
+        report.stopCause().ifPresent(frame::setStopCause);
+        return FromNode.newBuilder().setProblems(frame).build();
     }
 
     /** Returns the result of the next membership that is sent. */

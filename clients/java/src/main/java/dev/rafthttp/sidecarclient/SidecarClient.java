@@ -24,6 +24,7 @@ import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.node.CallbackNode;
+import dev.rafthttp.internal.node.ProblemTable;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.session.Hello;
@@ -92,6 +93,7 @@ public final class SidecarClient implements RaftTransport {
     private final MemberTable peers;
     private final InboundSnapshots inboundSnapshots;
     private final OutboundSnapshots outboundSnapshots;
+    private final ProblemTable problems = ProblemTable.of(this);
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
     /** Guards writes to the following fields, and is notified when they change. */
@@ -176,6 +178,7 @@ public final class SidecarClient implements RaftTransport {
                 throw new IllegalStateException("the sidecar client was already started or closed");
             }
             isStarted = true;
+            problems.onChange(this::sendProblems);
             long interval = CallbackNode.CHECK_INTERVAL.toNanos();
             var unused = context.timer()
                     .scheduleWithFixedDelay(
@@ -240,11 +243,27 @@ public final class SidecarClient implements RaftTransport {
         }
         LOG.info("member {} connected to the sidecar at {}", context.member(), url());
         setConnected(session);
+        if (!problems.report().equals(ProblemTable.Report.NONE)) {
+            sendProblems();
+        }
         context.reports().toListener(SidecarListener::onConnect);
         session.run(() -> session.read(inboundSnapshots));
         setConnected(null);
         context.reports().toListener(listener -> listener.onDisconnect(session.endCause()));
         return true;
+    }
+
+    /** Sends the node's problems, if there is a session. The client stops once it can tell why the member stopped. */
+    private void sendProblems() {
+        ClientSession session = connected;
+        if (session != null) {
+            // Read this first, so that the frame contains the cause if the client stops.
+            boolean hasMemberStopped = problems.report().stopCause().isPresent();
+            session.send(problems);
+            if (hasMemberStopped && !session.hasEnded()) {
+                threads.execute(() -> stop(null));
+            }
+        }
     }
 
     private void setConnected(@Nullable ClientSession session) {
@@ -429,6 +448,7 @@ public final class SidecarClient implements RaftTransport {
                 return;
             }
             isStopped = true;
+            problems.onChange(() -> {});
             session = latest;
             lock.notifyAll();
         }

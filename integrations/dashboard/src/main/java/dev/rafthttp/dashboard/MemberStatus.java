@@ -14,6 +14,7 @@ import dev.rafthttp.admin.json.PeerDocument;
 import dev.rafthttp.admin.member.SendFailures;
 import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.admin.raft.RaftStatus;
+import dev.rafthttp.internal.node.ProblemTable;
 import dev.rafthttp.internal.server.TransportInternals;
 import io.prometheus.metrics.model.registry.Collector;
 import java.util.List;
@@ -46,6 +47,7 @@ record MemberStatus(TransportInternals transport, Instruments instruments, SendF
         RaftStatus raft = instruments.raft().status();
         Diagnosis diagnosis = new Diagnosis(MemberId::toString, ApiHost.APPLICATION);
         status.removed().ifPresent(diagnosis::removed);
+        diagnosis.node(nodeProblems());
         diagnosis.tls(tls);
         failures.addTo(diagnosis);
         return new Document(
@@ -64,6 +66,11 @@ record MemberStatus(TransportInternals transport, Instruments instruments, SendF
                 status.peers().stream()
                         .map(peer -> PeerDocument.of(peer, Optional.empty()))
                         .toList());
+    }
+
+    @Override
+    public ProblemTable.Report nodeProblems() {
+        return ProblemTable.of(transport).report();
     }
 
     @Override

@@ -15,6 +15,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.internal.node.NodeProblems;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -391,5 +392,32 @@ class DashboardTest {
         assertThatThrownBy(() -> Dashboard.builder("http://localhost", 1)).hasMessageContaining("http://localhost");
         assertThatThrownBy(() -> onLoopback().tokenFile(missing)).hasMessageContaining(missing.toString());
         assertThatThrownBy(() -> onLoopback().certificate(missing, missing)).hasMessageContaining(missing.toString());
+    }
+
+    @Test
+    void shouldListNodeProblemsAndFailReadinessWhenMemberStops() throws Exception {
+        JettyRaftTransport.Builder builder = listening(A);
+        Dashboard dashboard = onLoopback().addTo(builder);
+        JettyRaftTransport a = build(builder);
+        NodeProblems problems = NodeProblems.of(a);
+        for (int group = 1; group <= 100; group++) {
+            problems.set(group, "Group " + group + " stopped\n" + "x".repeat(10_000));
+        }
+        problems.clear(1);
+        a.start();
+
+        assertThat(get(dashboard, "/v1/status", "").body())
+                .contains("replica_failed", "Group 2 stopped x", "Group 11 stopped", "89 more groups")
+                .doesNotContain("Group 1 stopped", "Group 12 stopped", "x".repeat(501));
+        assertThat(get(dashboard, "/readyz", "").statusCode()).isEqualTo(200);
+
+        problems.memberStopped("the disk is full");
+        problems.memberStopped("a consequence");
+
+        assertThat(get(dashboard, "/v1/status", "").body())
+                .contains("member_stopped", "This member has stopped: the disk is full");
+        HttpResponse<String> ready = get(dashboard, "/readyz", "");
+        assertThat(ready.statusCode()).isEqualTo(503);
+        assertThat(ready.body()).doesNotContain("disk");
     }
 }

@@ -173,8 +173,9 @@ final class Session implements NodeConnection.Exchange {
         switch (frame.getFrameCase()) {
             case MESSAGE -> outgoing.validate(frame.getMessage(), validMessages);
             case MEMBERSHIP -> sessions.apply(this, frame.getMembership());
+            case PROBLEMS -> sessions.setProblems(this, frame.getProblems());
             case PING, FRAME_NOT_SET -> {}
-            default -> throw NodeConnection.unexpected(frame, "message, membership or ping");
+            default -> throw NodeConnection.unexpected(frame, "message, membership, problems or ping");
         }
     }
 

@@ -7,11 +7,13 @@ import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.extension.SessionListener;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.node.ProblemTable;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.session.Draining;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.session.Hello;
 import dev.rafthttp.session.Membership;
+import dev.rafthttp.session.Problems;
 import dev.rafthttp.session.ToNode;
 import dev.rafthttp.session.Welcome;
 import dev.rafthttp.sidecar.peers.Peers;
@@ -46,6 +48,9 @@ public final class Sessions {
     private final NodeQueue.Counters counters = new NodeQueue.Counters();
 
     private volatile @Nullable Session current;
+
+    /** Written with the lock held. */
+    private volatile ProblemTable.Report problems = ProblemTable.Report.NONE;
 
     @GuardedBy("this") private @Nullable ToNode draining;
 
@@ -117,6 +122,7 @@ public final class Sessions {
             session.write(draining);
         }
         raft.setNodeAttached(member, true);
+        problems = ProblemTable.Report.NONE;
         current = session;
         SessionNode attached = new SessionNode(session, incoming);
         transport.peers().replaceNode(attached);
@@ -137,6 +143,19 @@ public final class Sessions {
         }
     }
 
+    synchronized void setProblems(Session session, Problems frame) {
+        if (session.equals(current)) {
+            problems = new ProblemTable.Report(
+                    frame.getReplicasList(),
+                    frame.hasStopCause() ? Optional.of(frame.getStopCause()) : Optional.empty());
+        }
+    }
+
+    /** Returns the problems of the attached node, or those of the last node if it reported that it had stopped. */
+    public ProblemTable.Report problems() {
+        return problems;
+    }
+
     private void tick(Session session) {
         if (session.checkAlive()) {
             session.ping();
@@ -151,6 +170,9 @@ public final class Sessions {
             transport.peers().replaceNode(null);
             raft.setNodeAttached(member, false);
             current = null;
+            if (problems.stopCause().isEmpty()) {
+                problems = ProblemTable.Report.NONE;
+            }
             listener.ended(member);
             int queued = session.nodeQueue().size();
             LOG.info("node detached: {}{}", reason, queued == 0 ? "" : " (queued messages discarded: " + queued + ")");

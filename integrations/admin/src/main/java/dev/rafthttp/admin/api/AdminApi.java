@@ -17,6 +17,7 @@ import dev.rafthttp.admin.http.SnapshotRateApi;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.internal.jetty.FallbackPool;
+import dev.rafthttp.internal.node.ProblemTable;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.prometheus.metrics.model.registry.Collector;
 import java.io.IOException;
@@ -66,7 +67,12 @@ public final class AdminApi implements AutoCloseable {
          */
         Map<String, Executor> threads();
 
-        /** Returns the reason why the service is not ready, if any. Shutdown is reported separately. */
+        /** Returns the problems that the Raft node has reported. */
+        default ProblemTable.Report nodeProblems() {
+            return ProblemTable.Report.NONE;
+        }
+
+        /** Returns the reason why the service is not ready, if any, other than a shutdown or a stopped member. */
         default Optional<String> notReady() {
             return Optional.empty();
         }
@@ -116,12 +122,20 @@ public final class AdminApi implements AutoCloseable {
         switch (Request.getPathInContext(request)) {
             case MetricsApi.PATH -> metrics.handle(request, response, callback);
             case Health.PATH -> health.handle(request, response, callback);
-            case "/readyz" -> health.handleReady(request, response, callback, subject.notReady());
+            case "/readyz" -> health.handleReady(request, response, callback, notReady());
             default -> {
                 return false;
             }
         }
         return true;
+    }
+
+    /** Omits the cause of a stop, which may quote the application's data, because {@code /readyz} needs no token. */
+    private Optional<String> notReady() {
+        return subject.nodeProblems()
+                .stopCause()
+                .map(cause -> "the member has stopped; its status has the cause")
+                .or(subject::notReady);
     }
 
     private List<TlsStatus> tls() {

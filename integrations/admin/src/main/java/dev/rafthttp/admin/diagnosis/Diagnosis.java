@@ -13,6 +13,7 @@ import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.admin.raft.RaftStatus.State;
 import dev.rafthttp.internal.log.LogText;
+import dev.rafthttp.internal.node.ProblemTable;
 import dev.rafthttp.internal.protocol.RejectionReason;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -67,6 +68,8 @@ public final class Diagnosis {
     /** Problem kinds, most urgent first. */
     private enum Kind {
         REMOVED(true),
+        MEMBER_STOPPED(true),
+        REPLICA_FAILED(true),
         DIALECT_MISMATCH(true),
         NO_LEADER(true),
         NO_QUORUM(true),
@@ -116,6 +119,12 @@ public final class Diagnosis {
         add(
                 Kind.REMOVED,
                 "This member has been removed from the cluster (reported by " + name(removal.reportedBy()) + ")");
+    }
+
+    /** Records the problems that the Raft node has reported, in its order. */
+    public void node(ProblemTable.Report report) {
+        report.stopCause().ifPresent(cause -> add(Kind.MEMBER_STOPPED, "This member has stopped: " + cause));
+        report.replicas().forEach(problem -> add(Kind.REPLICA_FAILED, problem));
     }
 
     /** Records that no Raft node is attached to the sidecar. */
