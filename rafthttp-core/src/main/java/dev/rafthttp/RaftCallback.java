@@ -99,6 +99,21 @@ public interface RaftCallback {
     default void reportUnreachable(MemberId id) {}
 
     /**
+     * Reports that a peer is down: its process is gone or has restarted, its sidecar has no node, or it has been silent
+     * for the unreachable timeout. A follower of that peer can start an election without waiting for its timer. The
+     * report is a hint that may be wrong, so Raft's safety must not depend on it.
+     *
+     * <p>Called once for each outage, which ends when the peer responds or a message from it arrives. A peer that has
+     * never been heard from is not reported, and neither is a full queue or a stream that reopens at once.
+     *
+     * <p>The call follows the messages that the peer's streams have delivered so far, and the completion of their
+     * stages, except for ungrouped proposals. It precedes the messages of the peer's next process. If only the node
+     * behind a sidecar is replaced, that node's first messages may arrive earlier. A group whose stage remains incomplete
+     * delays the call by one second at most, and then loses its backlog from that peer.
+     */
+    default void reportDown(MemberId id) {}
+
+    /**
      * Reports that a group's messages to a peer were dropped although the peer is reachable. Treat the group's replica
      * on that peer as unreachable. One call may cover several drops.
      *

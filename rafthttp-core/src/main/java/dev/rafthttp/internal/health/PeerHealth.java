@@ -15,6 +15,7 @@ import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
 import dev.rafthttp.internal.health.PeerState.Signal;
 import dev.rafthttp.internal.log.Failures;
+import dev.rafthttp.internal.protocol.Incarnation;
 import dev.rafthttp.internal.protocol.Rejection;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerEvent;
@@ -51,6 +52,8 @@ public final class PeerHealth implements InternalListener {
     private final PeerListener listeners;
     private final FailureDetector detector;
     private final SpaceShortage shortage;
+    private final Liveness liveness;
+    private volatile Runnable onDown = () -> {};
     private volatile @Nullable ProbeStatus probe;
     private volatile boolean hasStreamRoundTrips;
 
@@ -95,7 +98,35 @@ public final class PeerHealth implements InternalListener {
         this.listeners = listeners;
         this.detector = new FailureDetector(config);
         this.shortage = new SpaceShortage(clock);
+        this.liveness = new Liveness(clock, received);
         this.reachedNanos = clock.nanoTime();
+    }
+
+    /** Sets what runs at the start of each outage, on the thread that detects it. It must not block. */
+    public void onDown(Runnable listener) {
+        onDown = listener;
+    }
+
+    /** Unlike a reaction, the listener has run when this returns, and so before the new process's first message. */
+    private void reportDownIf(boolean beginsOutage) {
+        if (beginsOutage && state != PeerState.CLOSED) {
+            onDown.run();
+        }
+    }
+
+    /** Records the incarnation that has responded, or whose request has been admitted. Null means that it states none. */
+    public void identified(@Nullable Incarnation incarnation) {
+        reportDownIf(incarnation != null && liveness.identified(incarnation));
+    }
+
+    /**
+     * Handles every tick. Unlike {@link #checkSilence}, this considers both directions, because a peer that only fails
+     * to receive is not down.
+     *
+     * @param silenceNanos how long all streams have been silent, or {@link Long#MAX_VALUE} if there is none
+     */
+    public void checkDown(long nowNanos, long silenceNanos) {
+        reportDownIf(liveness.tick(nowNanos, silenceNanos, detector.reportNanos(dialect)));
     }
 
     @Override
@@ -109,6 +140,7 @@ public final class PeerHealth implements InternalListener {
         } else if (event instanceof PeerEvent.DialFailed dial && !dial.canceled()) {
             update(() -> dialFailed(dial));
         }
+        reportDownIf(liveness.onEvent(event));
     }
 
     @Override
@@ -232,6 +264,7 @@ public final class PeerHealth implements InternalListener {
     @GuardedBy("this") private void reached(Signal signal) {
         failedAttempt = null;
         reports.reached();
+        liveness.reached();
         apply(failedStreams.isEmpty() ? signal : Signal.PARTLY_REACHED);
     }
 

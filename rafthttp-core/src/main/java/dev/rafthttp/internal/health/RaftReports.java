@@ -3,6 +3,7 @@ package dev.rafthttp.internal.health;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportStatus.Removal;
@@ -16,6 +17,8 @@ import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.node.ReportHandler;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
@@ -40,7 +43,7 @@ public final class RaftReports {
     static final int MAX_WAITING_DROPS = (int) Math.min(1 << 16, MemoryBudget.HEAP_BYTES >> 13);
 
     /** The log admits this many failures at a time, so that each method can have a line. */
-    private static final int REPORT_METHODS = 4;
+    private static final int REPORT_METHODS = 5;
 
     private final ReportHandler raft;
     private final Executor executor;
@@ -87,6 +90,20 @@ public final class RaftReports {
                 raft.reportUnreachable(peer, cause);
             });
         }
+    }
+
+    /** Reports that a peer is down, and returns a stage that completes when its later messages may follow. */
+    public CompletionStage<Void> down(MemberId peer) {
+        CompletableFuture<Void> reported = new CompletableFuture<>();
+        reportSerially("peer " + peer + " is down", () -> {
+            CompletionStage<Void> passedOn = RaftCallback.ACCEPTED;
+            try {
+                passedOn = raft.reportDown(peer);
+            } finally {
+                passedOn.whenComplete((done, failure) -> reported.complete(null));
+            }
+        });
+        return reported;
     }
 
     /** Reports the outcome of an outbound snapshot. */

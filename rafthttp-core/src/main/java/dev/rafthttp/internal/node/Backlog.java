@@ -152,6 +152,10 @@ final class Backlog implements CallbackScheduler.Source {
         return hasMore;
     }
 
+    void dropStalledGroups() {
+        queue.dropHeldGroups();
+    }
+
     /** Drops all queued and later messages. */
     void close() {
         queue.close(null);

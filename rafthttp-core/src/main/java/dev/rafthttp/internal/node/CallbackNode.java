@@ -181,6 +181,12 @@ public final class CallbackNode implements RaftNode, ReportHandler {
     }
 
     @Override
+    public CompletionStage<Void> reportDown(MemberId peer) {
+        report(() -> callback.reportDown(peer));
+        return RaftCallback.ACCEPTED;
+    }
+
+    @Override
     public void reportDropped(MemberId peer, long group, DropReason cause) {
         report(() -> callback.reportDropped(peer, group, cause));
     }

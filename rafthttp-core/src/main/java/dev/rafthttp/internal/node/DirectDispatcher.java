@@ -61,6 +61,11 @@ final class DirectDispatcher implements Dispatcher {
     }
 
     @Override
+    public void dropStalledGroups() {
+        backlog.dropStalledGroups();
+    }
+
+    @Override
     public void close() {
         closed = true;
         backlog.close();

@@ -63,6 +63,9 @@ public interface Dispatcher {
      */
     @Nullable CompletionStage<Void> dispatch(Envelope envelope);
 
+    /** Drops the messages that wait behind an incomplete stage of their group. */
+    void dropStalledGroups();
+
     /** Drops all queued and later messages. Idempotent. */
     void close();
 }

@@ -40,6 +40,12 @@ final class ExecutorDispatcher implements Dispatcher {
     }
 
     @Override
+    public void dropStalledGroups() {
+        urgentBacklog.dropStalledGroups();
+        bulkBacklog.dropStalledGroups();
+    }
+
+    @Override
     public void close() {
         urgent.close();
         bulk.close();

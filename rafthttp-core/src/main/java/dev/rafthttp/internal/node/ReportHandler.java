@@ -7,6 +7,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
 /**
@@ -25,6 +26,11 @@ public interface ReportHandler {
      *     DropReason#UNREACHABLE} if none was
      */
     default void reportUnreachable(MemberId peer, DropReason cause) {}
+
+    /** Returns a stage that completes when the peer's later messages can no longer overtake the report. */
+    default CompletionStage<Void> reportDown(MemberId peer) {
+        return RaftCallback.ACCEPTED;
+    }
 
     default void reportDropped(MemberId peer, long group, DropReason cause) {}
 

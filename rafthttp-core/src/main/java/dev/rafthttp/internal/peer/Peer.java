@@ -137,7 +137,7 @@ public final class Peer {
                 restarts);
         this.posts = new PostReceiver(environment, events, streams.inbox());
         var duplicates = new DuplicateMemberDetector(streams::hasStreamDialedByPeer, streams::isPeerPushing);
-        this.identity = new PeerIdentity(pipeline, bulk, restarts, duplicates, process -> {
+        this.identity = new PeerIdentity(events.health(), pipeline, bulk, restarts, duplicates, process -> {
             msgApp.detachFrom(process);
             message.detachFrom(process);
         });

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.concurrent.Mailbox;
+import dev.rafthttp.internal.health.PeerHealth;
 import dev.rafthttp.internal.health.RestartDetector;
 import dev.rafthttp.internal.peer.receive.DuplicateMemberDetector;
 import dev.rafthttp.internal.peer.receive.StreamOrigin;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * its certificate. The network code reports what each request and response reveals about that. Thread-safe.
  */
 public final class PeerIdentity {
+    private final PeerHealth health;
     private final Pipeline pipeline;
     private final Mailbox bulk;
     private final RestartDetector restarts;
@@ -37,12 +39,14 @@ public final class PeerIdentity {
      * @param onReplaced receives a process of the peer when another one has taken over one of its streams
      */
     PeerIdentity(
+            PeerHealth health,
             Pipeline pipeline,
             Mailbox bulk,
             RestartDetector restarts,
             DuplicateMemberDetector duplicates,
             Consumer<Incarnation> onReplaced) {
         this.onReplaced = onReplaced;
+        this.health = health;
         this.pipeline = pipeline;
         this.bulk = bulk;
         this.restarts = restarts;
@@ -56,6 +60,7 @@ public final class PeerIdentity {
 
     /** Records the incarnation that the peer stated, or null if the peer states none or is not running. */
     public void incarnationAnnounced(@Nullable Incarnation next) {
+        health.identified(next);
         bulk.execute(() -> {
             Incarnation previous = incarnation;
             // A slow response may state an incarnation that has since been replaced.
@@ -90,6 +95,7 @@ public final class PeerIdentity {
         Optional<StreamOrigin> winner = duplicates.claimStream(type, origin);
         Incarnation next = origin.incarnation();
         if (winner.isEmpty() && next != null) {
+            health.identified(next);
             Incarnation previous = dialer.getAndSet(next);
             if (previous != null && !previous.isSameProcessAs(next)) {
                 onReplaced.accept(previous);
@@ -100,7 +106,11 @@ public final class PeerIdentity {
 
     /** Returns the process that has priority over the sender of a post, or empty if the post is allowed. */
     public Optional<StreamOrigin> checkPost(StreamOrigin origin) {
-        return duplicates.checkPost(origin);
+        Optional<StreamOrigin> winner = duplicates.checkPost(origin);
+        if (winner.isEmpty()) {
+            health.identified(origin.incarnation());
+        }
+        return winner;
     }
 
     /**

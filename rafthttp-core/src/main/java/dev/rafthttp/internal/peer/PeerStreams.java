@@ -80,6 +80,7 @@ public final class PeerStreams {
         this.message = message;
         this.onReader = onReader;
         this.inbox = new Inbox(events.peer(), environment, events, restarts, this::backlogFull);
+        events.health().onDown(inbox::reportDown);
         this.inboundMsgApp = new InboundLane(StreamType.MSGAPP, environment, mailbox, inbox, events, this::ownLimits);
         this.inboundMessage = new InboundLane(StreamType.MESSAGE, environment, mailbox, inbox, events, this::ownLimits);
     }

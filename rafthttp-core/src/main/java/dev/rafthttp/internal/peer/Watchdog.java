@@ -76,6 +76,8 @@ final class Watchdog {
             if (silence != NO_STREAM) {
                 peer.health().checkSilence(silence, mayTimeOut);
             }
+            // After a pause of this process, the silence starts anew.
+            peer.health().checkDown(now, mayTimeOut ? Math.min(silence, inboundSilence) : 0);
             msgApp.tick(now, mayTimeOut);
             message.tick(now, mayTimeOut);
         });

@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -231,9 +232,13 @@ public final class FairQueue {
 
     /** Removes and returns all messages, preserving the order within each flow. */
     public List<QueuedMessage> drain() {
+        return drain(flow -> true);
+    }
+
+    List<QueuedMessage> drain(Predicate<Flow> selected) {
         List<QueuedMessage> drained = new ArrayList<>(messages);
         for (Flow flow : flows.values()) {
-            while (flow.messages() > 0) {
+            while (flow.messages() > 0 && selected.test(flow)) {
                 drained.add(flow.first());
                 remove(flow, flow.first());
             }
@@ -264,6 +269,10 @@ public final class FairQueue {
         flow.held = false;
         heldFlows--;
         schedule(flow);
+    }
+
+    boolean hasMessagesOf(long peer) {
+        return flows.values().stream().anyMatch(flow -> flow.key.peer() == peer && flow.messages() > 0);
     }
 
     @Nullable Flow find(Flow.Key key) {

@@ -386,6 +386,14 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
         rejection = reason;
     }
 
+    /** Drops the queued messages of the groups whose flows are {@linkplain #hold held}, as if these were full. */
+    public void dropHeldGroups() {
+        report(
+                remove(all -> all.drain(flow -> flow.held && flow.key.group() != Envelope.NO_GROUP)),
+                DropReason.QUEUE_FULL,
+                null);
+    }
+
     /** Drops all queued messages. */
     public void clear(DropReason reason) {
         synchronized (this) {
@@ -453,6 +461,11 @@ public final class MessageQueue implements MemoryBudget.Reclaimable {
     public synchronized boolean hasFlow(Envelope envelope, Predicate<Flow> condition) {
         Flow flow = queue.find(Flow.Key.of(envelope));
         return flow != null && condition.test(flow);
+    }
+
+    /** Returns whether a message of the peer is queued. Visits every flow. */
+    public synchronized boolean hasMessagesOf(MemberId peer) {
+        return queue.hasMessagesOf(peer.value());
     }
 
     /** Suspends delivery from the envelope's flow; see {@link FairQueue#hold}. */

@@ -48,6 +48,7 @@ final class RedialPolicy {
     }
 
     private final Timers timers;
+    private final Dialect dialect;
     private final Clock clock;
     private final RandomGenerator random;
     private final Backoff backoff;
@@ -68,6 +69,7 @@ final class RedialPolicy {
 
     RedialPolicy(PeerEnvironment environment, Dialect dialect) {
         this.timers = environment.config().timers();
+        this.dialect = dialect;
         this.clock = environment.scheduler();
         this.random = environment.random();
         Timers.Redial limits = timers.redial();
@@ -104,10 +106,12 @@ final class RedialPolicy {
             case STREAM_LOST -> {
                 timeoutMultiplier = Math.max(1, timeoutMultiplier / 2);
                 // Do not reset the backoff if the peer accepts streams and then closes them immediately.
-                if (elapsedNanos >= limits.max().toNanos()) {
+                boolean wasStable = elapsedNanos >= limits.max().toNanos();
+                if (wasStable) {
                     backoff.reset();
                 }
-                dueAt(now + backoff.nextNanos());
+                // The result of this dial shows whether the peer is down, which an election may be waiting for.
+                dueAt(wasStable && dialect == Dialect.PUSH ? now : now + backoff.nextNanos());
             }
             case DIAL_FAILED -> {
                 timeoutMultiplier = afterFailure;

@@ -11,6 +11,7 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.health.RestartDetector;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.node.Dispatcher;
+import dev.rafthttp.internal.node.FencedDispatcher;
 import dev.rafthttp.internal.node.LocalNode.Attachment;
 import dev.rafthttp.internal.node.RaftNode;
 import dev.rafthttp.internal.peer.context.PeerEnvironment;
@@ -99,6 +100,17 @@ public final class Inbox {
         return accepted == null && envelope.group() != Envelope.NO_GROUP ? RaftCallback.ACCEPTED : accepted;
     }
 
+    /** Tells the attached node that the peer is down, after the messages that are waiting for it. */
+    public void reportDown() {
+        Attachment attachment = environment.node().attachment();
+        RaftNode node = attachment.node();
+        if (node != null) {
+            openQueues(attachment, node)
+                    .dispatcher
+                    .report(() -> environment.reports().down(peer));
+        }
+    }
+
     /** Returns the attachment's queues, which are closed if the node has detached or the peer is closed. */
     private NodeQueues openQueues(Attachment attachment, RaftNode node) {
         NodeQueues opened = new NodeQueues(attachment, node);
@@ -148,7 +160,7 @@ public final class Inbox {
     /** The messages that wait for one node. */
     private final class NodeQueues implements Dispatcher.Handler {
         private final Attachment attachment;
-        private final Dispatcher dispatcher;
+        private final FencedDispatcher dispatcher;
 
         NodeQueues(Attachment attachment, RaftNode node) {
             int maxMessages = environment.config().capacities().queueMessages();
@@ -160,7 +172,7 @@ public final class Inbox {
                     maxMessages,
                     EXECUTOR_QUEUE_BYTES);
             this.attachment = attachment;
-            this.dispatcher = node.openDispatcher(context, this);
+            this.dispatcher = new FencedDispatcher(node, context, this, environment.scheduler());
         }
 
         @Override
