@@ -74,6 +74,10 @@ type Config struct {
 	// equal losses are merged.
 	OnLoss func(Loss)
 
+	// OnDown is called once when a member's node is gone, has restarted or has become silent. That is a hint, which may
+	// be wrong. The call is in order with those of [Handler.Receive], and has the same context.
+	OnDown func(session context.Context, member uint64)
+
 	// OnDrain is called on its own goroutine when the sidecar begins to shut down. The sidecar carries messages until
 	// the client is closed or the grace period expires, so a leader should transfer its leadership now.
 	OnDrain func(grace time.Duration)

@@ -185,6 +185,12 @@ func (s *session) handle(kind int, body []byte) error {
 		}
 	case toNodeLoss:
 		return decodeLoss(body, c.losses.add)
+	case toNodeDown:
+		down, err := decode(body)
+		if err == nil && down[1].uint != 0 && c.config.OnDown != nil && !s.closing.Load() {
+			c.config.OnDown(s, down[1].uint)
+		}
+		return err
 	case toNodeSnapshotOffer:
 		id, snapshot, err := decodeOffer(body)
 		if err != nil {

@@ -36,6 +36,7 @@ const (
 	toNodeGoodbye          = 11
 	toNodeReady            = 12
 	toNodeWaiting          = 13
+	toNodeDown             = 14
 )
 
 // The values of Member.Status, and those of Goodbye.Reason that stop the node.
@@ -158,7 +159,7 @@ func encodeResult(err error) []byte {
 }
 
 // fields is a decoded protobuf message, indexed by field number. The bytes of a field are nil if it is absent.
-type fields [toNodeWaiting + 1]struct {
+type fields [toNodeDown + 1]struct {
 	uint  uint64
 	bytes []byte
 }

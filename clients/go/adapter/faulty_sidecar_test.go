@@ -37,6 +37,7 @@ func TestFaultySidecar(t *testing.T) {
 			defer listener.Close()
 			s := &faultySidecar{t: t, listener: listener, events: make(events, 10), start: time.Now()}
 			config := sidecar.Config{URL: "http://" + listener.Addr().String(), Member: 1, Logger: discard}
+			config.OnDown = func(_ context.Context, member uint64) { s.events <- fmt.Sprint("down ", member) }
 			defer must(StartGroups[string](config, textCodec{}, s.events, nil)).Close()
 			s.play(names.Replace(steps))
 			for _, conn := range s.conns {

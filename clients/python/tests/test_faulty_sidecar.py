@@ -23,6 +23,9 @@ class Node(Handler):
     async def on_snapshot(self, snapshot: Snapshot) -> None:
         self.events.put_nowait(f"snapshot of {len(await snapshot.read())}")
 
+    def on_down(self, member: int) -> None:
+        self.events.put_nowait(f"down {member}")
+
     def on_loss(self, loss: Loss) -> None:
         pass
 

@@ -375,6 +375,8 @@ class Client:
                 case "loss":
                     loss = frame.loss
                     self._report(Loss(loss.member, tuple(loss.groups), loss.reason, loss.detail))
+                case "down" if frame.down.member:
+                    self._handler.on_down(frame.down.member)
                 case "membership_result" if self._results:
                     if error := frame.membership_result.error:
                         self._warn("membership", f"failed to update peers: {error}")

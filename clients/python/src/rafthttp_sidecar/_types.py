@@ -106,6 +106,10 @@ class Handler(abc.ABC):
         """Reports the member to Raft as unreachable. Also called from within `Client.send`, which then raises any
         exception itself."""
 
+    def on_down(self, member: int) -> None:
+        """Called once when a member's node is gone, has restarted or has become silent, after the member's messages.
+        That is a hint, which may be wrong."""
+
     def on_connect(self) -> None:
         """Called when a session has started."""
 

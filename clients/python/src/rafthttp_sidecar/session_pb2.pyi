@@ -31,7 +31,7 @@ class FromNode(_message.Message):
     def __init__(self, hello: _Optional[_Union[Hello, _Mapping]] = ..., send_snapshot: _Optional[_Union[SendSnapshot, _Mapping]] = ..., fetch_snapshot: _Optional[_Union[FetchSnapshot, _Mapping]] = ..., message: _Optional[_Union[RaftMessage, _Mapping]] = ..., membership: _Optional[_Union[Membership, _Mapping]] = ..., ping: _Optional[_Union[Ping, _Mapping]] = ..., problems: _Optional[_Union[Problems, _Mapping]] = ..., chunk: _Optional[bytes] = ..., end: _Optional[_Union[End, _Mapping]] = ..., result: _Optional[_Union[Result, _Mapping]] = ...) -> None: ...
 
 class ToNode(_message.Message):
-    __slots__ = ("welcome", "loss", "snapshot_offer", "message", "membership_result", "ping", "draining", "chunk", "end", "ready", "waiting", "result", "goodbye")
+    __slots__ = ("welcome", "loss", "snapshot_offer", "message", "membership_result", "ping", "draining", "down", "chunk", "end", "ready", "waiting", "result", "goodbye")
     WELCOME_FIELD_NUMBER: _ClassVar[int]
     LOSS_FIELD_NUMBER: _ClassVar[int]
     SNAPSHOT_OFFER_FIELD_NUMBER: _ClassVar[int]
@@ -39,6 +39,7 @@ class ToNode(_message.Message):
     MEMBERSHIP_RESULT_FIELD_NUMBER: _ClassVar[int]
     PING_FIELD_NUMBER: _ClassVar[int]
     DRAINING_FIELD_NUMBER: _ClassVar[int]
+    DOWN_FIELD_NUMBER: _ClassVar[int]
     CHUNK_FIELD_NUMBER: _ClassVar[int]
     END_FIELD_NUMBER: _ClassVar[int]
     READY_FIELD_NUMBER: _ClassVar[int]
@@ -52,13 +53,14 @@ class ToNode(_message.Message):
     membership_result: Result
     ping: Ping
     draining: Draining
+    down: Down
     chunk: bytes
     end: End
     ready: Ready
     waiting: Waiting
     result: Result
     goodbye: Goodbye
-    def __init__(self, welcome: _Optional[_Union[Welcome, _Mapping]] = ..., loss: _Optional[_Union[Loss, _Mapping]] = ..., snapshot_offer: _Optional[_Union[SnapshotOffer, _Mapping]] = ..., message: _Optional[_Union[RaftMessage, _Mapping]] = ..., membership_result: _Optional[_Union[Result, _Mapping]] = ..., ping: _Optional[_Union[Ping, _Mapping]] = ..., draining: _Optional[_Union[Draining, _Mapping]] = ..., chunk: _Optional[bytes] = ..., end: _Optional[_Union[End, _Mapping]] = ..., ready: _Optional[_Union[Ready, _Mapping]] = ..., waiting: _Optional[_Union[Waiting, _Mapping]] = ..., result: _Optional[_Union[Result, _Mapping]] = ..., goodbye: _Optional[_Union[Goodbye, _Mapping]] = ...) -> None: ...
+    def __init__(self, welcome: _Optional[_Union[Welcome, _Mapping]] = ..., loss: _Optional[_Union[Loss, _Mapping]] = ..., snapshot_offer: _Optional[_Union[SnapshotOffer, _Mapping]] = ..., message: _Optional[_Union[RaftMessage, _Mapping]] = ..., membership_result: _Optional[_Union[Result, _Mapping]] = ..., ping: _Optional[_Union[Ping, _Mapping]] = ..., draining: _Optional[_Union[Draining, _Mapping]] = ..., down: _Optional[_Union[Down, _Mapping]] = ..., chunk: _Optional[bytes] = ..., end: _Optional[_Union[End, _Mapping]] = ..., ready: _Optional[_Union[Ready, _Mapping]] = ..., waiting: _Optional[_Union[Waiting, _Mapping]] = ..., result: _Optional[_Union[Result, _Mapping]] = ..., goodbye: _Optional[_Union[Goodbye, _Mapping]] = ...) -> None: ...
 
 class Hello(_message.Message):
     __slots__ = ("member", "cluster", "membership", "merge")
@@ -151,6 +153,12 @@ class Loss(_message.Message):
     reason: str
     detail: str
     def __init__(self, member: _Optional[int] = ..., groups: _Optional[_Iterable[int]] = ..., reason: _Optional[str] = ..., detail: _Optional[str] = ...) -> None: ...
+
+class Down(_message.Message):
+    __slots__ = ("member",)
+    MEMBER_FIELD_NUMBER: _ClassVar[int]
+    member: int
+    def __init__(self, member: _Optional[int] = ...) -> None: ...
 
 class Ping(_message.Message):
     __slots__ = ()

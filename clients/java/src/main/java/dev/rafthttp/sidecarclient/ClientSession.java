@@ -309,6 +309,7 @@ final class ClientSession {
                     context.reports.loss(
                             new Loss(loss.getMember(), loss.getGroupsList(), loss.getReason(), loss.getDetail()));
                 }
+                case DOWN -> reportDown(frame.getDown().getMember());
                 case MEMBERSHIP_RESULT -> {
                     CompletableFuture<Result> expected = membershipResults.poll();
                     if (expected != null) {
@@ -327,6 +328,12 @@ final class ClientSession {
                 case GOODBYE -> throw context.goodbye(frame.getGoodbye());
                 default -> {}
             }
+        }
+    }
+
+    private void reportDown(long member) {
+        if (member != 0) {
+            inbox.reportDown(new MemberId(member));
         }
     }
 

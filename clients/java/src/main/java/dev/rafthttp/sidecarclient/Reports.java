@@ -12,6 +12,8 @@ import dev.rafthttp.internal.log.RateLimitedLogger;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -76,6 +78,13 @@ final class Reports implements Executor {
 
     void toListener(Consumer<SidecarListener> event) {
         execute(() -> event.accept(listener));
+    }
+
+    /** Reports that a peer is down, and returns a stage that completes when Raft has been told. */
+    CompletionStage<Void> down(MemberId peer) {
+        CompletableFuture<Void> reported = new CompletableFuture<>();
+        toRaft(raft -> raft.down(peer).thenAccept(reported::complete));
+        return reported;
     }
 
     void noSession(MemberId peer) {

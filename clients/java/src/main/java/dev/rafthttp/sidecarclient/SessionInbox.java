@@ -8,12 +8,14 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.concurrent.FatalErrors;
 import dev.rafthttp.internal.concurrent.IoThread;
 import dev.rafthttp.internal.concurrent.Stages;
+import dev.rafthttp.internal.concurrent.SystemScheduler;
 import dev.rafthttp.internal.config.Capacities;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.internal.node.CallbackNode;
 import dev.rafthttp.internal.node.Dispatcher;
+import dev.rafthttp.internal.node.FencedDispatcher;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.util.Map;
@@ -45,7 +47,7 @@ final class SessionInbox implements Dispatcher.Handler {
     private final CallbackNode node;
 
     /** Entries are added with this object's lock held. */
-    private final Map<MemberId, Dispatcher> dispatchers = new ConcurrentHashMap<>();
+    private final Map<MemberId, FencedDispatcher> dispatchers = new ConcurrentHashMap<>();
 
     @GuardedBy("this") private boolean isClosed;
 
@@ -70,8 +72,7 @@ final class SessionInbox implements Dispatcher.Handler {
 
     /** Delivers or queues a message, and returns a stage that completes when the session may be read again. */
     CompletionStage<Void> dispatch(Envelope envelope) {
-        Dispatcher dispatcher = dispatchers.get(envelope.peer());
-        Dispatcher target = dispatcher == null ? open(envelope.peer()) : dispatcher;
+        FencedDispatcher target = dispatcherOf(envelope.peer());
         if (target == null) {
             return RaftCallback.ACCEPTED;
         }
@@ -87,6 +88,14 @@ final class SessionInbox implements Dispatcher.Handler {
         return Objects.requireNonNullElse(mayRead, RaftCallback.ACCEPTED);
     }
 
+    /** Tells Raft that a member is down, after its messages that are waiting here. */
+    void reportDown(MemberId member) {
+        FencedDispatcher target = dispatcherOf(member);
+        if (target != null) {
+            target.report(() -> context.reports().down(member));
+        }
+    }
+
     /** Returns 0 for other messages. The proposals of groups are left to the budget, which isolates the groups. */
     private static long proposalBytes(Envelope envelope) {
         boolean isProposal =
@@ -94,11 +103,16 @@ final class SessionInbox implements Dispatcher.Handler {
         return isProposal ? MessageSize.heapBytes(envelope.message()) : 0;
     }
 
-    private synchronized @Nullable Dispatcher open(MemberId sender) {
+    private @Nullable FencedDispatcher dispatcherOf(MemberId sender) {
+        FencedDispatcher dispatcher = dispatchers.get(sender);
+        return dispatcher == null ? open(sender) : dispatcher;
+    }
+
+    private synchronized @Nullable FencedDispatcher open(MemberId sender) {
         if (isClosed) {
             return null;
         }
-        Dispatcher opened = node.openDispatcher(queues, this);
+        var opened = new FencedDispatcher(node, queues, this, new SystemScheduler(context.timer()));
         context.memory().peerAdded();
         dispatchers.put(sender, opened);
         return opened;
@@ -164,7 +178,7 @@ final class SessionInbox implements Dispatcher.Handler {
 
     /** Drops the queued messages of a sender. */
     void discard(MemberId sender) {
-        Dispatcher dispatcher = dispatchers.get(sender);
+        FencedDispatcher dispatcher = dispatchers.get(sender);
         if (dispatcher != null) {
             // Close it first. A later message would otherwise open new queues, and overtake those that still wait here.
             dispatcher.close();

@@ -787,13 +787,22 @@ class SidecarClientTest {
     @MethodSource("sharedCases")
     void shouldSurviveFaultySidecar(String name, List<String> steps) throws Exception {
         BlockingQueue<String> events = new LinkedBlockingQueue<>();
-        client = builder().build(envelope -> {
-            Message message = envelope.message();
-            events.add(
-                    message.getType() == MsgSnap
-                            ? "snapshot of " + message.getSnapshot().getData().size()
-                            : "message from " + envelope.peer());
-            return RaftCallback.ACCEPTED;
+        client = builder().build(new RaftCallback() {
+            @Override
+            public CompletionStage<Void> process(Envelope envelope) {
+                Message message = envelope.message();
+                events.add(
+                        message.getType() == MsgSnap
+                                ? "snapshot of "
+                                        + message.getSnapshot().getData().size()
+                                : "message from " + envelope.peer());
+                return ACCEPTED;
+            }
+
+            @Override
+            public void reportDown(MemberId id) {
+                events.add("down " + id);
+            }
         });
         long start = System.nanoTime();
         client.start();

@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar.session;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.log.RateLimitedLogger;
@@ -111,6 +112,10 @@ final class NodeQueue {
                 dequeued.release();
             }
         };
+    }
+
+    boolean hasMessagesFrom(MemberId peer) {
+        return messages.hasMessagesOf(peer);
     }
 
     /** Returns the number of queued messages, including those that cause backpressure. */

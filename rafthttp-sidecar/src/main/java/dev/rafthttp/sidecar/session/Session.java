@@ -2,7 +2,10 @@ package dev.rafthttp.sidecar.session;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.session.Down;
 import dev.rafthttp.session.FromNode;
 import dev.rafthttp.session.Goodbye;
 import dev.rafthttp.session.Membership;
@@ -14,6 +17,7 @@ import java.net.ProtocolException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -60,6 +64,10 @@ final class Session implements NodeConnection.Exchange {
     private final Executor executor;
     private final LongSupplier clock;
     private final Losses losses = new Losses();
+
+    /** The peers to report as down once their queued messages are written. Their later messages wait for the stage. */
+    private final Map<MemberId, CompletableFuture<Void>> downPeers = new ConcurrentHashMap<>();
+
     private final Queue<ToNode> control = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean isPingDue = new AtomicBoolean();
     private final Set<NodeConnection> transfers = ConcurrentHashMap.newKeySet();
@@ -151,6 +159,7 @@ final class Session implements NodeConnection.Exchange {
         closed = true;
         nodeQueue.close(detached());
         offers.close();
+        downPeers.values().forEach(reported -> reported.complete(null));
         transfers.forEach(NodeConnection::close);
     }
 
@@ -237,6 +246,25 @@ final class Session implements NodeConnection.Exchange {
         connection.signal();
     }
 
+    /** Implements {@link SessionReports#reportDown}. */
+    CompletionStage<Void> reportDown(MemberId peer) {
+        CompletableFuture<Void> reported = downPeers.computeIfAbsent(peer, any -> new CompletableFuture<>());
+        connection.signal();
+        return closed ? RaftCallback.ACCEPTED : reported;
+    }
+
+    private void drainDownPeers(List<ToNode> frames) {
+        downPeers.forEach((peer, reported) -> {
+            if (!nodeQueue.hasMessagesFrom(peer)) {
+                frames.add(ToNode.newBuilder()
+                        .setDown(Down.newBuilder().setMember(peer.value()))
+                        .build());
+                downPeers.remove(peer);
+                reported.complete(null);
+            }
+        });
+    }
+
     void ping() {
         isPingDue.set(true);
         connection.signal();
@@ -252,6 +280,9 @@ final class Session implements NodeConnection.Exchange {
             frames.add(frame);
         }
         losses.drainTo(loss -> frames.add(ToNode.newBuilder().setLoss(loss).build()));
+        if (!downPeers.isEmpty()) {
+            drainDownPeers(frames);
+        }
         offers.drainTo(
                 offer -> frames.add(ToNode.newBuilder().setSnapshotOffer(offer).build()));
         if (isPingDue.getAndSet(false)) {

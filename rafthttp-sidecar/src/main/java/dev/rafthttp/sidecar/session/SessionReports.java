@@ -12,6 +12,7 @@ import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
@@ -38,6 +39,11 @@ public final class SessionReports implements ReportHandler, TransportListener {
     @Override
     public void reportUnreachable(MemberId peer, DropReason cause) {
         reportDropped(peer, Envelope.NO_GROUP, cause);
+    }
+
+    @Override
+    public CompletionStage<Void> reportDown(MemberId peer) {
+        return parts.get().sessions.reportDown(peer);
     }
 
     @Override

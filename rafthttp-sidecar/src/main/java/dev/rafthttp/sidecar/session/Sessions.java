@@ -3,6 +3,7 @@ package dev.rafthttp.sidecar.session;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.extension.SessionListener;
 import dev.rafthttp.admin.raft.RaftObserver;
@@ -231,6 +232,11 @@ public final class Sessions {
         if (session != null) {
             session.reportLoss(member, group, reason, detail);
         }
+    }
+
+    CompletionStage<Void> reportDown(MemberId peer) {
+        Session session = current;
+        return session == null ? RaftCallback.ACCEPTED : session.reportDown(peer);
     }
 
     /** Returns the number of the node's messages that were merged with an earlier one, by type. */

@@ -126,6 +126,11 @@ final class FaultyCode {
             }
 
             @Override
+            public void reportDown(MemberId id) {
+                enter("reportDown", raft).reportDown(id);
+            }
+
+            @Override
             public void reportDropped(MemberId peer, long group, DropReason reason) {
                 enter("reportDropped", raft).reportDropped(peer, group, reason);
             }

@@ -117,6 +117,11 @@ final class Node implements RaftCallback {
     }
 
     @Override
+    public void reportDown(MemberId peer) {
+        record("down " + peer);
+    }
+
+    @Override
     public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
         record("snapshot to " + snapshot.peer() + ": " + status);
     }

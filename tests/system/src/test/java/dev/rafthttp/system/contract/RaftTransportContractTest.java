@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -126,6 +127,28 @@ class RaftTransportContractTest {
 
         await().until(() -> follower.calls("Msg").size() == 102);
         assertThat(follower.calls("Msg")).startsWith("MsgVote 0/0");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, false", "7, false", "7, true"})
+    void shouldReportPeerAsDownAfterItsQueuedEntries(long group, boolean stopsSidecar) throws Exception {
+        startPair();
+        follower.thread.execute(disk::join);
+        sendUntilRead(envelopes(MsgApp, group, 0, 100));
+
+        leader.transport.close();
+        if (stopsSidecar) {
+            Objects.requireNonNull(hosts.remove(ONE)).sidecar().close();
+        }
+        disk.complete(null);
+        awaitCall(follower, "down");
+        leader = start(ONE, members(ONE, TWO));
+        awaitDelivery(leader, follower);
+
+        assertThat(follower.calls(""))
+                .filteredOn(call -> !call.startsWith("unreachable"))
+                .hasSize(101)
+                .endsWith("down 1");
     }
 
     @Test
