@@ -10,7 +10,6 @@ import (
 
 	"rafthttp-example/etcd-raft/server"
 	"rafthttp.dev/sidecar"
-	"rafthttp.dev/sidecar/etcdraft"
 )
 
 func main() {
@@ -24,7 +23,7 @@ func main() {
 		config.Merging = sidecar.MergingOff
 	}
 	config.OnDrain = func(time.Duration) { s.handOver() }
-	client := must(etcdraft.Start(config, s.node))
+	client := must(s.connect(config))
 	defer client.Close()
 	go s.run(client)
 	must(0, server.Serve(options.Listen, map[string]server.Handler{

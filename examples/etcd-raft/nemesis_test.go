@@ -98,7 +98,7 @@ func (n *testNode) start() (err error) {
 		// fmt prints a map in the order of its keys.
 		n.cluster.ReportApplied(n.member.Name, index, fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, applied.Keys))))
 	}
-	if n.client, err = etcdraft.Start(n.member.Config, s.node); err != nil {
+	if n.client, err = s.connect(n.member.Config); err != nil {
 		return err
 	}
 	n.loop.Go(func() { s.run(n.client) })

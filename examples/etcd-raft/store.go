@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"rafthttp-example/etcd-raft/internal/wal"
 	"rafthttp-example/etcd-raft/server"
+	"rafthttp.dev/sidecar"
 	"rafthttp.dev/sidecar/etcdraft"
 )
 
@@ -58,6 +59,7 @@ type state struct {
 type store struct {
 	tuning
 	id      uint64
+	config  *raft.Config
 	node    raft.Node
 	storage *raft.MemoryStorage
 	wal     *wal.Log
@@ -85,19 +87,25 @@ func open(id uint64, urls map[uint64][]string, dir string, join bool, tuning tun
 		leaderLost: make(chan struct{}), tuning: tuning}
 	s.wal = must(wal.Open(dir, map[uint64]*raft.MemoryStorage{noGroup: s.storage}))
 	s.restore(must(s.storage.Snapshot()))
-	config := &raft.Config{ID: id, ElectionTick: 10, HeartbeatTick: 1, Storage: s.storage, Applied: s.applied,
+	s.config = &raft.Config{ID: id, ElectionTick: 10, HeartbeatTick: 1, Storage: s.storage, Applied: s.applied,
 		MaxSizePerMsg: s.maxMessageBytes, MaxInflightMsgs: s.maxInflightMessages, MaxInflightBytes: maxInflightBytes,
 		CheckQuorum: true, PreVote: true}
 	if join || must(s.storage.LastIndex()) > 0 {
-		s.node = raft.RestartNode(config)
+		s.node = raft.RestartNode(s.config)
 		return s
 	}
 	var peers []raft.Peer
 	for _, member := range slices.Sorted(maps.Keys(urls)) {
 		peers = append(peers, raft.Peer{ID: member, Context: []byte(urls[member][0])})
 	}
-	s.node = raft.StartNode(config, peers)
+	s.node = raft.StartNode(s.config, peers)
 	return s
+}
+
+// connect starts the client of the member's sidecar.
+func (s *store) connect(config sidecar.Config) (*etcdraft.Client, error) {
+	config.OnDown = must(etcdraft.FastFailover(s.node, s.config))
+	return etcdraft.Start(config, s.node)
 }
 
 // run is the Raft loop. Only this goroutine writes to disk and modifies the state.

@@ -36,7 +36,13 @@ func Example() {
 		case <-client.Done():
 			log.Fatal(client.Err())
 		case ready := <-node.Ready():
-			// A real node syncs ready.HardState, ready.Snapshot and ready.Entries to disk before it sends.
+			// A real node syncs ready.HardState, ready.Snapshot and ready.Entries to disk before it sends, and restores
+			// its state from the snapshot.
+			if !raft.IsEmptySnap(ready.Snapshot) {
+				if err := storage.ApplySnapshot(ready.Snapshot); err != nil {
+					log.Fatal(err)
+				}
+			}
 			if err := storage.Append(ready.Entries); err != nil {
 				log.Fatal(err)
 			}

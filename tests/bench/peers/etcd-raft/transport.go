@@ -5,6 +5,7 @@ package etcdraft
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"log"
 	"net/url"
@@ -44,6 +45,9 @@ func Start(config sidecar.Config, node raft.Node) (*Client, error) {
 	client.SetPeers(config.Peers, config.Removed)
 	return client, nil
 }
+
+// FastFailover returns no function, because etcd's transport does not report that a member is down.
+func FastFailover(raft.Node, *raft.Config) (func(context.Context, uint64), error) { return nil, nil }
 
 // Done returns a channel that is never closed, because these transports run until the process exits.
 func (*Client) Done() <-chan struct{} { return nil }
