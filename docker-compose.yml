@@ -5,6 +5,7 @@
 #   curl http://127.0.0.1:8083/kv/greeting
 #
 # Each node connects to its sidecar over a Unix socket in a shared volume, and only the sidecars use the peer network.
+# A node whose volume was emptied stops. `docker compose down --volumes` deletes all data, for a new cluster.
 # The fault tests in docs/guides/cluster-tests.md use this file.
 
 x-sidecar: &sidecar

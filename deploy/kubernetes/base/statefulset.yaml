@@ -7,7 +7,8 @@ metadata:
 spec:
   serviceName: rafthttp
   replicas: 3
-  # Start pods in parallel, because none becomes ready without a quorum. Updates still roll one pod at a time.
+  # Start pods in parallel, because none becomes ready without a quorum, and a new cluster needs all of them. Updates
+  # still roll one pod at a time.
   podManagementPolicy: Parallel
   # A recreated pod has a new address, and cluster DNS may return the old one for 30 s. Wait longer than that before a
   # rolling update restarts the next pod, because two members that have both moved cannot find each other. The wait

@@ -61,7 +61,7 @@ final class Demo {
      * Runs the demo.
      *
      * @return the exit status: 0 on success or if the user stopped the run; 1 if the replicas differ, an acknowledged
-     *     write was lost, or the cluster stalled
+     *     write was lost, a member failed, or the cluster stalled
      */
     int run() {
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
@@ -71,7 +71,12 @@ final class Demo {
         });
         try (KvCluster cluster = new KvCluster(
                 options.members(), options.seed(), options.keep(), options.dashboard(), links::listenerOf)) {
-            return run(cluster, timer);
+            var unused = cluster.failure().thenRun(stop::raise);
+            try {
+                return run(cluster, timer);
+            } finally {
+                failIfMemberHasStopped(cluster);
+            }
         } catch (StoppedException stopped) {
             out.println("stopped before the replicas were compared");
             return 0;
@@ -81,6 +86,12 @@ final class Demo {
         } finally {
             timer.shutdownNow();
             out.flush();
+        }
+    }
+
+    private static void failIfMemberHasStopped(KvCluster cluster) throws StalledException {
+        if (cluster.failure().isDone()) {
+            throw new StalledException(String.valueOf(cluster.failure().join().getMessage()));
         }
     }
 
@@ -222,7 +233,7 @@ final class Demo {
         }
     }
 
-    /** Thrown when the cluster makes no progress within the timeout. */
+    /** Thrown when the cluster makes no progress within the timeout, or has lost a member. */
     private static final class StalledException extends Exception {
         StalledException(String message) {
             super(message);

@@ -2,6 +2,7 @@ package dev.rafthttp.kvstore.kv;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.dashboard.Dashboard;
 import dev.rafthttp.kvstore.command.FatalException;
 import dev.rafthttp.microraft.MemberEndpoint;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
@@ -56,6 +58,7 @@ public final class KvCluster implements AutoCloseable {
     private final SortedMap<MemberId, URI> dashboardUrls;
     private final Map<MemberId, KvServer> kvServers = new HashMap<>();
     private final Function<MemberId, TransportListener> listeners;
+    private final CompletableFuture<RaftTransportException> failure = new CompletableFuture<>();
 
     /**
      * @param size the number of members, which are numbered from 1
@@ -152,6 +155,11 @@ public final class KvCluster implements AutoCloseable {
         return Collections.unmodifiableSortedMap(dashboardUrls);
     }
 
+    /** Returns a future that completes with the cause when any member stops by itself. */
+    public CompletableFuture<RaftTransportException> failure() {
+        return failure;
+    }
+
     /** Starts every member. */
     public void start() {
         peerUrls.keySet().forEach(this::startMember);
@@ -210,13 +218,14 @@ public final class KvCluster implements AutoCloseable {
                 group,
                 id,
                 stores.computeIfAbsent(id, this::createStore).storage(),
-                member -> member.transport(transport -> configure(id, transport)),
+                member -> member.onFailure(failure::complete).transport(transport -> configure(id, transport)),
                 new Random(random.nextLong()));
         node.start();
         running.put(id, node);
         URI kvUrl = kvUrls.get(id);
         if (kvUrl != null) {
-            KvServer server = new KvServer(node, id.toString(), kvUrl, kvUrls);
+            KvServer server = new KvServer(id, kvUrl);
+            server.serve(node, id.toString(), kvUrls);
             kvServers.put(id, server);
             server.start();
         }

@@ -26,16 +26,17 @@ public final class KvServer implements AutoCloseable {
 
     private final Server server;
     private final ServerConnector connector;
+    private final Handler.Wrapper handler = new Handler.Wrapper(true, new StateHandler.Waiting());
     private final MemberId member;
     private final URI url;
 
     /**
-     * @param name the member's name
+     * Creates a server that is healthy but not ready until {@link #serve} is called.
+     *
      * @param url the URL to listen on
-     * @param kvUrls the client URL of each member
      */
-    public KvServer(KvNode node, String name, URI url, Map<MemberId, URI> kvUrls) {
-        member = node.id();
+    public KvServer(MemberId member, URI url) {
+        this.member = member;
         this.url = url;
         QueuedThreadPool threads = new QueuedThreadPool(THREADS);
         threads.setName("kv-" + member);
@@ -45,15 +46,27 @@ public final class KvServer implements AutoCloseable {
         connector.setHost(url.getHost());
         connector.setPort(url.getPort());
         server.addConnector(connector);
-        server.setHandler(new Handler.Sequence(new KvHandler(node, kvUrls), new StateHandler(node, name)));
+        server.setHandler(handler);
     }
 
     /**
-     * Binds the port without handling requests yet.
+     * Serves a node's keys and status.
      *
-     * @throws FatalException if the port cannot be bound
+     * @param name the member's name
+     * @param kvUrls the client URL of each member
      */
-    public void bind() {
+    public void serve(KvNode node, String name, Map<MemberId, URI> kvUrls) {
+        Handler keysAndState = new Handler.Sequence(new KvHandler(node, kvUrls), new StateHandler(node, name));
+        keysAndState.setServer(server);
+        try {
+            keysAndState.start();
+        } catch (Exception failure) {
+            throw new IllegalStateException("failed to start the HTTP handlers for member " + member, failure);
+        }
+        handler.setHandler(keysAndState);
+    }
+
+    private void bind() {
         try {
             connector.open();
         } catch (IOException e) {
@@ -63,7 +76,7 @@ public final class KvServer implements AutoCloseable {
     }
 
     /**
-     * Starts handling requests, binding the port first if necessary.
+     * Binds the port, and starts handling requests.
      *
      * @throws FatalException if the port cannot be bound
      */

@@ -25,6 +25,19 @@ final class StateHandler extends Handler.Abstract {
     private final KvNode node;
     private final String name;
 
+    /** Responds while the member has no Raft node. At its first start, that lasts until all members are running. */
+    static final class Waiting extends Handler.Abstract {
+        @Override
+        public boolean handle(Request request, Response response, Callback callback) {
+            if (HEALTH.equals(request.getHttpURI().getDecodedPath())) {
+                ok(response, callback);
+            } else {
+                error(response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, "the member has not started yet");
+            }
+            return true;
+        }
+    }
+
     StateHandler(KvNode node, String name) {
         this.node = node;
         this.name = name;

@@ -29,7 +29,7 @@ import picocli.CommandLine.Spec;
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {
             "0:Clean shutdown.",
-            "1:The sidecar belongs to another member, or the data directory or port cannot be used.",
+            "1:The sidecar belongs to another member, the data is lost, or its directory or the port cannot be used.",
             "2:An option is invalid.",
             "3:The member was removed from the cluster. Do not restart it."
         })

@@ -1,19 +1,27 @@
 package dev.rafthttp.kvstore.node;
 
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.kvstore.command.FatalException;
 import dev.rafthttp.kvstore.command.StopSignal;
+import dev.rafthttp.kvstore.command.StopSignal.StoppedException;
 import dev.rafthttp.kvstore.kv.KvNode;
 import dev.rafthttp.kvstore.kv.KvServer;
 import dev.rafthttp.kvstore.store.DataDirectory;
+import dev.rafthttp.microraft.MemberEndpoint;
 import dev.rafthttp.microraft.MicroRaftMember;
 import dev.rafthttp.microraft.store.MemberStore;
+import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.sidecarclient.WrongSidecarException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
 import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -30,15 +38,21 @@ final class NodeProcess implements AutoCloseable {
 
     static final int EXIT_REMOVED = 3;
 
+    /** How often a member repeats its announcement at the first start. */
+    private static final Duration ROUND = Duration.ofMillis(100);
+
+    private static final int ROUNDS_PER_LOG_LINE = 100;
+
     private final NodeOptions options;
     private final StopSignal stop;
     private final AtomicReference<@Nullable FatalException> failure = new AtomicReference<>();
-    private final MemberStore store;
-    private final KvNode node;
+    private final DataDirectory data;
     private final KvServer server;
+    private @Nullable MemberStore store;
+    private @Nullable KvNode node;
 
     /**
-     * Opens and locks the store without starting the member.
+     * Locks the data directory without starting the member.
      *
      * @param stop triggered when the member cannot continue
      * @throws FatalException if the data directory is in use or cannot be opened
@@ -47,33 +61,42 @@ final class NodeProcess implements AutoCloseable {
         this.options = options;
         this.stop = stop;
         try {
-            store = DataDirectory.open(options.dataDir(), options.group().id(), options.member());
+            data = new DataDirectory(options.dataDir(), options.group().id(), options.member());
         } catch (IOException e) {
-            // The message of a file system exception may be a bare path.
-            throw new FatalException(
-                    e instanceof FileSystemException ? e.toString() : String.valueOf(e.getMessage()), e);
+            throw fatal(e);
         }
-        try {
-            node = new KvNode(options.group(), options.member(), store.storage(), this::useSidecar, new SecureRandom());
-        } catch (UncheckedIOException | IllegalArgumentException e) {
-            closeStore();
-            throw new FatalException(String.valueOf(e.getMessage()), e);
-        }
-        server = new KvServer(node, options.name(), options.listenKv(), options.kvUrls());
+        server = new KvServer(options.member(), options.listenKv());
+    }
+
+    private static FatalException fatal(Exception e) {
+        // The message of a file system exception may be a bare path.
+        return new FatalException(e instanceof FileSystemException ? e.toString() : String.valueOf(e.getMessage()), e);
     }
 
     /**
-     * Starts the member. The sidecar does not have to be running yet.
+     * Starts the member. The sidecar does not have to be running yet. At the first start, this blocks until all members
+     * are running, or the stop signal is triggered.
      *
      * <p>The client port is bound before connecting to the sidecar. If the port is in use, another instance of this
      * member is probably running, and connecting would disconnect that instance from the sidecar.
      *
-     * @throws FatalException if the client port cannot be bound
+     * @throws FatalException if the client port cannot be bound, or the store is lost or cannot be opened
      */
     void start() {
-        server.bind();
-        node.start();
         server.start();
+        try {
+            if (!data.isUsed()) {
+                awaitOtherMembers();
+            }
+            store = data.openStore();
+            node = new KvNode(options.group(), options.member(), store.storage(), this::useSidecar, new SecureRandom());
+        } catch (StoppedException stopped) {
+            return;
+        } catch (IOException | UncheckedIOException | IllegalArgumentException e) {
+            throw fatal(e);
+        }
+        node.start();
+        server.serve(node, options.name(), options.kvUrls());
         LOG.info(
                 "started member {} ({}) in cluster {}: sidecar {}, data directory {}, client URL {}{}",
                 options.name(),
@@ -85,20 +108,53 @@ final class NodeProcess implements AutoCloseable {
                 KvServer.KEYS_PATH);
     }
 
+    private void awaitOtherMembers() throws IOException, StoppedException {
+        List<MemberId> members =
+                options.group().members().stream().map(MemberEndpoint::id).toList();
+        FirstStart firstStart = new FirstStart(options.member(), members, data);
+        SidecarClient.Builder builder = SidecarClient.builder(
+                options.sidecar(), options.member(), options.group().id());
+        authenticate(builder);
+        try (SidecarClient client = builder.build(envelope -> {
+            firstStart.receive(envelope);
+            return RaftCallback.ACCEPTED;
+        })) {
+            var unused = client.stopped().exceptionally(stopped -> {
+                if (stopped.getCause() instanceof RaftTransportException cause) {
+                    onFailure(cause);
+                }
+                return null;
+            });
+            List<MemberId> awaited = firstStart.advance(client::send);
+            if (!awaited.isEmpty()) {
+                client.start();
+            }
+            for (int round = 0; !awaited.isEmpty(); round++) {
+                if (round % ROUNDS_PER_LOG_LINE == 0) {
+                    LOG.info("waiting for members {}, because a new cluster starts only with all of them", awaited);
+                }
+                stop.awaitTime(System.nanoTime() + ROUND.toNanos());
+                awaited = firstStart.advance(client::send);
+            }
+        }
+    }
+
     /** Returns the fatal error that stopped the member, if any. */
     Optional<FatalException> failure() {
         return Optional.ofNullable(failure.get());
     }
 
     KvNode node() {
-        return node;
+        return Objects.requireNonNull(node, "the member has not started");
     }
 
     private void useSidecar(MicroRaftMember.Builder member) {
-        member.onFailure(this::onFailure).sidecar(options.sidecar(), client -> {
-            options.tokenFile().ifPresent(client::tokenFile);
-            options.trustedCaFile().ifPresent(client::trustedCaFile);
-        });
+        member.onFailure(this::onFailure).sidecar(options.sidecar(), this::authenticate);
+    }
+
+    private void authenticate(SidecarClient.Builder client) {
+        options.tokenFile().ifPresent(client::tokenFile);
+        options.trustedCaFile().ifPresent(client::trustedCaFile);
     }
 
     private void onFailure(RaftTransportException cause) {
@@ -122,16 +178,16 @@ final class NodeProcess implements AutoCloseable {
     @Override
     public void close() {
         server.close();
-        node.transferLeadership().join();
-        node.close();
-        closeStore();
-    }
-
-    private void closeStore() {
-        try {
-            store.close();
+        if (node != null) {
+            node.transferLeadership().join();
+            node.close();
+        }
+        try (data) {
+            if (store != null) {
+                store.close();
+            }
         } catch (IOException e) {
-            LOG.warn("failed to close the {}", store, e);
+            LOG.warn("failed to close the store in {}", options.dataDir(), e);
         }
     }
 }

@@ -21,42 +21,129 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member's data directory, which has its {@link MemberStore} in {@code store}.
+ * A member's data directory, locked while this object is open. Not thread-safe.
+ *
+ * <p>Its {@link MemberStore} is prepared in {@code store.new}. A new one then waits in {@code store.unused} until Raft
+ * starts, and one that Raft may have used is in {@code store}.
  *
  * <p>Version 0.1 kept its data in the SQLite database {@code raft.db}, and would start with an empty log if that file
- * were missing. So {@code raft.db} remains as a marker that SQLite rejects. The store is prepared in {@code store.new},
- * and replacing the database with the marker commits the migration.
+ * were missing. So {@code raft.db} remains as a marker that SQLite rejects. Replacing the database with the marker
+ * commits the migration.
  */
-public final class DataDirectory {
+public final class DataDirectory implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
     private static final byte[] MARKER =
             "The data is in the directory \"store\". This file keeps version 0.1 from starting without it.\n"
                     .getBytes(StandardCharsets.UTF_8);
 
-    private DataDirectory() {}
+    private final Path directory;
+    private final Path database;
+    private final Path prepared;
+    private final Path unused;
+    private final Path used;
+    private final ClusterId cluster;
+    private final MemberId member;
+    private final FileChannel lock;
 
-    /** Opens the store, after creating or migrating it if necessary. */
-    public static MemberStore open(Path directory, ClusterId cluster, MemberId member) throws IOException {
-        Path database = directory.resolve("raft.db");
-        Path prepared = directory.resolve("store.new");
-        Path store = directory.resolve("store");
-        boolean isMarked = isMarker(database);
-        if (Files.exists(store)) {
-            if (!isMarked && Files.exists(database)) {
-                throw new IOException(directory + " contains both the database raft.db and the directory store;"
-                        + " move away the one that this member did not last run with");
+    /** Locks the directory, and migrates the data of version 0.1. */
+    public DataDirectory(Path directory, ClusterId cluster, MemberId member) throws IOException {
+        this.directory = directory;
+        this.cluster = cluster;
+        this.member = member;
+        database = directory.resolve("raft.db");
+        prepared = directory.resolve("store.new");
+        unused = directory.resolve("store.unused");
+        used = directory.resolve("store");
+        createDirectories(directory.toAbsolutePath());
+        lock = FileChannel.open(directory.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        try {
+            if (lock.tryLock() == null) {
+                throw new IOException("cannot open " + directory + ": another process is using it");
             }
-        } else {
-            if (!isMarked) {
-                prepare(database, prepared, cluster, member);
-                mark(database);
-            } else if (!Files.exists(prepared)) {
-                throw new IOException(store + " is missing, so this member has lost its log");
-            }
-            Files.deleteIfExists(directory.resolve("raft.db-journal"));
-            rename(prepared, store);
+            recover();
+        } catch (IOException | RuntimeException e) {
+            lock.close();
+            throw e;
         }
-        return MemberStore.open(store, cluster, member);
+    }
+
+    private void recover() throws IOException {
+        boolean isMarked = isMarker(database);
+        boolean hasDatabase = !isMarked && Files.exists(database);
+        if (isUsed() && hasDatabase) {
+            throw new IOException(directory + " contains both the database raft.db and the directory store;"
+                    + " move away the one that this member did not last run with");
+        }
+        if (hasDatabase) {
+            migrate();
+        } else if (isMarked && !isUsed() && Files.exists(prepared)) {
+            use(prepared);
+        } else if (isMarked && !hasStore()) {
+            throw lost(used + " is missing");
+        }
+        if (isUsed()) {
+            // An older version may have run since the unused store was created.
+            deleteTree(unused);
+        }
+    }
+
+    private void migrate() throws IOException {
+        Optional<RestoredRaftState> state = SqliteReader.read(database, cluster, member);
+        if (state.isPresent()) {
+            LOG.info("migrating {} to the new store", database);
+            try (MemberStore store = prepare()) {
+                store.importReplica(Envelope.NO_GROUP, state.get(), new KvOperations());
+            }
+            use(prepared);
+        }
+    }
+
+    /** Returns whether Raft may have run with this member's store. */
+    public boolean isUsed() {
+        return Files.exists(used);
+    }
+
+    public boolean hasStore() {
+        return isUsed() || Files.exists(unused);
+    }
+
+    /** Creates an unused store. Only for a member of a cluster that has never started. */
+    public void createStore() throws IOException {
+        prepare().close();
+        rename(prepared, unused);
+    }
+
+    /** Opens the store, which counts as used from then on. */
+    public MemberStore openStore() throws IOException {
+        if (!isUsed() && hasStore()) {
+            deleteTree(prepared);
+            use(unused);
+        }
+        return MemberStore.open(used, cluster, member);
+    }
+
+    /** Returns the error for a member whose data is gone. */
+    public IOException lost(String evidence) {
+        return new IOException("member " + member + " has lost its data in " + directory + ": " + evidence
+                + ". Unless that is the wrong directory, leave the member stopped. The membership is fixed, so copy the"
+                + " keys from the other members into a new cluster");
+    }
+
+    /** Discards an earlier attempt, which may be out of date, because version 0.1 could still run after it. */
+    private MemberStore prepare() throws IOException {
+        deleteTree(prepared);
+        return MemberStore.create(prepared, cluster, member);
+    }
+
+    private void use(Path store) throws IOException {
+        mark(database);
+        Files.deleteIfExists(directory.resolve("raft.db-journal"));
+        rename(store, used);
+    }
+
+    @Override
+    public void close() throws IOException {
+        lock.close();
     }
 
     private static boolean isMarker(Path file) throws IOException {
@@ -65,21 +152,12 @@ public final class DataDirectory {
                 && Arrays.equals(Files.readAllBytes(file), MARKER);
     }
 
-    private static void prepare(Path database, Path prepared, ClusterId cluster, MemberId member) throws IOException {
-        Optional<RestoredRaftState> state =
-                Files.exists(database) ? SqliteReader.read(database, cluster, member) : Optional.empty();
-        // An earlier attempt may be out of date, because version 0.1 could still run after it.
-        if (Files.exists(prepared)) {
-            try (Stream<Path> files = Files.walk(prepared)) {
+    private static void deleteTree(Path root) throws IOException {
+        if (Files.exists(root)) {
+            try (Stream<Path> files = Files.walk(root)) {
                 for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                     Files.delete(file);
                 }
-            }
-        }
-        try (MemberStore store = MemberStore.create(prepared, cluster, member)) {
-            if (state.isPresent()) {
-                LOG.info("migrating {} to the new store", database);
-                store.importReplica(Envelope.NO_GROUP, state.get(), new KvOperations());
             }
         }
     }
@@ -95,10 +173,22 @@ public final class DataDirectory {
 
     private static void rename(Path from, Path to) throws IOException {
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+        syncParent(to);
+    }
+
+    private static void createDirectories(Path path) throws IOException {
+        if (!Files.isDirectory(path)) {
+            createDirectories(path.resolveSibling(""));
+            Files.createDirectories(path);
+            syncParent(path);
+        }
+    }
+
+    private static void syncParent(Path path) throws IOException {
         // Windows cannot open a directory.
-        if (to.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-            try (FileChannel directory = FileChannel.open(to.toAbsolutePath().resolveSibling(""))) {
-                directory.force(true);
+        if (path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+            try (FileChannel parent = FileChannel.open(path.toAbsolutePath().resolveSibling(""))) {
+                parent.force(true);
             }
         }
     }

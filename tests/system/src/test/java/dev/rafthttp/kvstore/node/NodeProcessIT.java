@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -42,6 +43,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /**
@@ -84,8 +87,60 @@ class NodeProcessIT {
 
     @AfterEach
     void close() {
+        stop.raise();
         nodes.values().forEach(NodeProcess::close);
         sidecars.values().forEach(ChildProcess::close);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void shouldStopEmptiedMembersAndKeepOtherData(int emptied) throws Exception {
+        for (String name : NAMES) {
+            startSidecar(name);
+        }
+        startNewCluster();
+        put("c", "key", "value");
+        await().atMost(TIMEOUT).until(() -> get("c", "/kv/key").statusCode() == 200);
+        NAMES.forEach(name -> nodes.remove(name).close());
+        List<String> lost = NAMES.subList(0, emptied);
+        for (String name : lost) {
+            Files.move(directory.resolve("data-" + name), directory.resolve("lost-" + name));
+        }
+
+        List<CompletableFuture<?>> starts =
+                lost.stream().<CompletableFuture<?>>map(this::startAsync).toList();
+        await().atMost(TIMEOUT)
+                .ignoreExceptions()
+                .until(() -> get("a", "/healthz").statusCode() == 200);
+        assertThat(get("a", "/readyz").statusCode()).isEqualTo(503);
+        NAMES.subList(emptied, 3).forEach(this::startNode);
+
+        for (CompletableFuture<?> start : starts) {
+            assertThat(start)
+                    .failsWithin(TIMEOUT)
+                    .withThrowableThat()
+                    .withMessageContainingAll("has lost its data", "a new cluster");
+        }
+        for (String name : lost) {
+            assertThat(directory.resolve("data-" + name)).isDirectoryNotContaining("glob:**/store*");
+        }
+        if (emptied == 2) {
+            Files.move(directory.resolve("data-b"), directory.resolve("emptied-b"));
+            Files.move(directory.resolve("lost-b"), directory.resolve("data-b"));
+            startNode("b");
+        }
+        await().atMost(TIMEOUT).until(() -> get("c", "/kv/key").body().equals("value"));
+    }
+
+    private void startNewCluster() {
+        NAMES.stream()
+                .map(this::startAsync)
+                .toList()
+                .forEach(start -> assertThat(start).succeedsWithin(TIMEOUT));
+    }
+
+    private CompletableFuture<NodeProcess> startAsync(String name) {
+        return CompletableFuture.supplyAsync(() -> startNode(name), task -> new Thread(task).start());
     }
 
     @Test
@@ -93,7 +148,7 @@ class NodeProcessIT {
         for (String name : NAMES) {
             startSidecar(name);
         }
-        NAMES.forEach(this::startNode);
+        startNewCluster();
         await().atMost(TIMEOUT).untilAsserted(() -> {
             for (String name : NAMES) {
                 assertThat(get(name, "/readyz").statusCode()).as(name).isEqualTo(200);
@@ -142,7 +197,7 @@ class NodeProcessIT {
         for (String name : NAMES) {
             startSidecar(name);
         }
-        NAMES.forEach(this::startNode);
+        startNewCluster();
         String leader = awaitLeader();
         String follower =
                 NAMES.stream().filter(name -> !name.equals(leader)).findFirst().orElseThrow();
@@ -338,7 +393,12 @@ class NodeProcessIT {
         }
         NodeCommand command = CommandLine.populateCommand(new NodeCommand(stop), options.toArray(String[]::new));
         NodeProcess process = new NodeProcess(command.options(), stop);
-        process.start();
+        try {
+            process.start();
+        } catch (RuntimeException e) {
+            process.close();
+            throw e;
+        }
         nodes.put(name, process);
         return process;
     }

@@ -61,8 +61,42 @@ class DataDirectoryTest {
         restoreDatabase(commit);
         Files.writeString(data.resolve("raft.db.new"), "torn");
 
+        open().close();
+
+        // While the store was created.
+        Files.move(data.resolve("store"), data.resolve("store.new"));
+        Files.move(data.resolve("store.new/db"), data.resolve("store.new/db.new"));
+        restoreDatabase(commit);
+
         assertThat(keys()).isEqualTo(Samples.keys());
-        assertThat(data.toFile().list()).containsExactlyInAnyOrder("raft.db", "store");
+        assertThat(data.toFile().list()).containsExactlyInAnyOrder("lock", "raft.db", "store");
+    }
+
+    @Test
+    void shouldPreferDatabaseWhenOlderBuildHasRunSinceUnusedStoreWasCreated() throws Exception {
+        copySample(FORMAT_2);
+        MemberStore.create(data.resolve("store.unused"), cluster, member).close();
+
+        assertThat(keys()).isEqualTo(Samples.keys());
+        assertThat(data.resolve("store.unused")).doesNotExist();
+    }
+
+    @Test
+    void shouldStayUnusedWhenFirstStartIsInterrupted() throws IOException {
+        // While the store was created.
+        MemberStore.create(data.resolve("store.new"), cluster, member).close();
+        try (DataDirectory directory = new DataDirectory(data, cluster, member)) {
+            assertThat(directory.hasStore()).isFalse();
+        }
+
+        // After the marker was written.
+        open().close();
+        Files.move(data.resolve("store"), data.resolve("store.unused"));
+        try (DataDirectory directory = new DataDirectory(data, cluster, member)) {
+            assertThat(directory.isUsed()).isFalse();
+            directory.openStore().close();
+            assertThat(directory.isUsed()).isTrue();
+        }
     }
 
     @Test
@@ -78,7 +112,7 @@ class DataDirectoryTest {
         open().close();
 
         Files.move(data.resolve("store"), data.resolve("elsewhere"));
-        assertThatThrownBy(this::open).hasMessageEndingWith("store is missing, so this member has lost its log");
+        assertThatThrownBy(this::open).hasMessageContainingAll("store is missing", "a new cluster");
 
         Files.move(data.resolve("elsewhere"), data.resolve("store"));
         restoreDatabase(FORMAT_2);
@@ -131,7 +165,12 @@ class DataDirectoryTest {
     }
 
     private MemberStore open() throws IOException {
-        return DataDirectory.open(data, cluster, member);
+        try (DataDirectory directory = new DataDirectory(data, cluster, member)) {
+            if (!directory.hasStore()) {
+                directory.createStore();
+            }
+            return directory.openStore();
+        }
     }
 
     private Map<String, String> keys() throws IOException {
