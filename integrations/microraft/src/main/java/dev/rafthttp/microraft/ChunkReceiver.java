@@ -3,6 +3,7 @@ package dev.rafthttp.microraft;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.concurrent.Stages;
 import dev.rafthttp.internal.io.SafeFiles;
+import dev.rafthttp.internal.io.TemporaryDirectory;
 import dev.rafthttp.internal.log.Failures;
 import dev.rafthttp.internal.memory.SnapshotMemory;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -14,20 +15,15 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Receives the large snapshot chunks that {@link MicroRaftTransport} sends as snapshot data. Reassembles the original
  * message and passes it to the transport's callback, so that MicroRaft stores the chunk. Thread-safe.
  */
 public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(ChunkReceiver.class);
-
     private final Path directory;
-    private final boolean isTemporary;
+    private final @Nullable TemporaryDirectory temporary;
     private volatile SnapshotMemory memory = new SnapshotMemory(SnapshotMemory.DEFAULT_BYTES);
 
     /**
@@ -37,12 +33,15 @@ public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
      * @throws UncheckedIOException if the directory cannot be created
      */
     public ChunkReceiver(@Nullable Path directory) {
-        isTemporary = directory == null;
         try {
-            if (directory != null) {
+            if (directory == null) {
+                temporary = TemporaryDirectory.create("rafthttp-uploads");
+                this.directory = temporary.path();
+            } else {
+                temporary = null;
                 SafeFiles.createDirectories(directory);
+                this.directory = directory;
             }
-            this.directory = directory == null ? Files.createTempDirectory("rafthttp-uploads-") : directory;
         } catch (IOException e) {
             throw new UncheckedIOException(
                     "cannot create the snapshot upload directory: " + Failures.brief(e)
@@ -114,16 +113,8 @@ public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
     /** Deletes the directory if it is temporary. Call after closing the transport. */
     @Override
     public void close() {
-        if (!isTemporary) {
-            return;
-        }
-        try (Stream<Path> files = Files.list(directory)) {
-            for (Path file : files.toList()) {
-                Files.deleteIfExists(file);
-            }
-            Files.delete(directory);
-        } catch (IOException | UncheckedIOException e) {
-            LOG.debug("failed to delete temporary directory {}", directory, e);
+        if (temporary != null) {
+            temporary.close();
         }
     }
 }

@@ -7,10 +7,12 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileStore;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
@@ -117,6 +119,20 @@ public final class SafeFiles {
         boolean existed = Files.deleteIfExists(file);
         sync(file.toAbsolutePath().resolveSibling(""));
         return existed;
+    }
+
+    /** Deletes a file, or a directory with its content, if it exists. Does not follow links, and is not durable. */
+    public static void deleteTree(Path path) throws IOException {
+        if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(path)) {
+                for (Path file : files) {
+                    deleteTree(file);
+                }
+            } catch (DirectoryIteratorException e) {
+                throw new IOException("cannot list " + path, e);
+            }
+        }
+        Files.deleteIfExists(path);
     }
 
     /**
