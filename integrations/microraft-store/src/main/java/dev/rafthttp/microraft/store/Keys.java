@@ -1,7 +1,9 @@
 package dev.rafthttp.microraft.store;
 
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The keys of format version 1. {@link ReplicaFormat} describes the values.
@@ -102,5 +104,19 @@ final class Keys {
 
     static boolean isLastPiece(byte[] key) {
         return ByteBuffer.wrap(key).getChar(PIECE_OFFSET) == LAST_PIECE;
+    }
+
+    /** Encodes the value of {@link #LAST_BATCH} or {@link #BATCH_COUNT}. The byte order is that of RocksDB's counters. */
+    static byte[] encodeCount(long number) {
+        return ByteBuffer.allocate(Long.BYTES)
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .putLong(number)
+                .array();
+    }
+
+    static long decodeCount(byte @Nullable [] number) {
+        return number == null
+                ? 0
+                : ByteBuffer.wrap(number).order(ByteOrder.LITTLE_ENDIAN).getLong();
     }
 }

@@ -35,12 +35,13 @@ import org.rocksdb.RocksDBException;
  * <p>The first write or sync that fails terminates every replica of the store, and is not retried. Close the member
  * and the store, repair the disk, and open both again.
  *
- * <p>The store uses at most 128 MiB of native memory, however many groups it has. RocksDB's native library is unpacked
- * into {@code java.io.tmpdir}.
+ * <p>The store uses at most 128 MiB of native memory, however many groups it has. Unless RocksDB's native library
+ * is in {@code java.library.path}, it is unpacked into {@code ROCKSDB_SHAREDLIB_DIR} or {@code java.io.tmpdir}.
  */
 public final class MemberStore implements AutoCloseable {
     private final StoreDirectory directory;
     private final Database database;
+    private final DatabaseReader reader;
     private final BatchWriter writer;
 
     /** The groups with stored data, including {@link Envelope#NO_GROUP}. */
@@ -54,6 +55,7 @@ public final class MemberStore implements AutoCloseable {
     private MemberStore(StoreDirectory directory, Database database) {
         this.directory = directory;
         this.database = database;
+        reader = database.reader();
         writer = new BatchWriter(database, "microraft-" + directory.member() + "-sync");
         database.failure()
                 .thenAccept(
@@ -115,11 +117,11 @@ public final class MemberStore implements AutoCloseable {
 
     /** Also deletes what a crash has left incomplete. */
     private void findGroups() throws IOException, RocksDBException {
-        for (long group : database.groups()) {
-            if (ReplicaReader.exists(database, group)) {
+        for (long group : reader.groups()) {
+            if (ReplicaReader.exists(reader, group)) {
                 stored.add(group);
-                ReplicaReader.incompleteSnapshots(database, group).ifPresent(writer::deleteLater);
-            } else if (!database.isEmpty(Keys.ofGroup(group))) {
+                ReplicaReader.incompleteSnapshots(reader, group).ifPresent(writer::deleteLater);
+            } else if (!reader.isEmpty(Keys.ofGroup(group))) {
                 writer.deleteLater(Keys.ofGroup(group));
             }
         }
@@ -146,9 +148,9 @@ public final class MemberStore implements AutoCloseable {
         try {
             RestoredRaftState restored = null;
             if (stored.contains(group)) {
-                restored = log.restore(database);
+                restored = log.restore(reader);
             } else {
-                log.readTombstones(database);
+                log.readTombstones(reader);
             }
             // A failure before the reservation has not reached the log.
             database.checkUsable();
@@ -208,7 +210,7 @@ public final class MemberStore implements AutoCloseable {
             return;
         }
         try {
-            long replica = new ReplicaReader(database, group, ReplicaFormat.UNDECODED).replicaId();
+            long replica = new ReplicaReader(reader, group, ReplicaFormat.UNDECODED).replicaId();
             writer.sync(writer.put(group, Keys.ofTombstone(group, replica), new byte[0], Keys.ofGroup(group)));
         } catch (RocksDBException e) {
             throw new IOException(cannot("delete", group) + Database.describe(e), e);

@@ -53,7 +53,7 @@ final class ReplicaLog implements SharedStore.Log {
 
     private boolean isClosed;
 
-    private record IncompleteSnapshot(ByteString description, int chunkCount, BitSet chunks) {}
+    private record IncompleteSnapshot(ByteString description, int term, int chunkCount, BitSet chunks) {}
 
     ReplicaLog(
             long group, BatchWriter writer, ReplicaFormat format, Runnable onCreated, Consumer<ReplicaLog> onClosed) {
@@ -65,7 +65,7 @@ final class ReplicaLog implements SharedStore.Log {
     }
 
     /** Reads the stored state, and deletes the entries that are not part of it. */
-    RestoredRaftState restore(Database database) throws IOException, RocksDBException {
+    RestoredRaftState restore(DatabaseReader database) throws IOException, RocksDBException {
         // The group's previous replica may have left writes behind.
         writer.syncAll();
         RestoredRaftState state = new ReplicaReader(database, group, format).read();
@@ -82,7 +82,7 @@ final class ReplicaLog implements SharedStore.Log {
         return state;
     }
 
-    void readTombstones(Database database) throws IOException, RocksDBException {
+    void readTombstones(DatabaseReader database) throws IOException, RocksDBException {
         database.scan(Keys.ofTombstones(group), (replica, empty) -> deletedReplicas.add(replica));
     }
 
@@ -144,15 +144,14 @@ final class ReplicaLog implements SharedStore.Log {
                     + " is already complete");
         }
         ByteString content = format.writeChunk(chunk);
-        ByteString description = format.writeSnapshot(
-                index, chunk.getTerm(), chunk.getSnapshotChunkCount(), chunk.getGroupMembersView());
         int number = chunk.getSnapshotChunkIndex();
         IncompleteSnapshot snapshot = incomplete.get(index);
         // MicroRaft does not delete what it has received of a snapshot before it takes its own at the same index.
-        if (snapshot == null || !snapshot.description.equals(description)) {
-            deleteSnapshotChunks(index, 0);
-            snapshot = new IncompleteSnapshot(description, chunk.getSnapshotChunkCount(), new BitSet());
-            incomplete.put(index, snapshot);
+        // The members are not compared, because each sender may list them in its own order and with its own URLs.
+        if (snapshot == null
+                || snapshot.term != chunk.getTerm()
+                || snapshot.chunkCount != chunk.getSnapshotChunkCount()) {
+            snapshot = begin(index, chunk.getTerm(), chunk.getSnapshotChunkCount(), chunk.getGroupMembersView());
         } else if (snapshot.chunks.get(number)) {
             delete(Keys.ofChunk(group, index, number));
         }
@@ -160,15 +159,29 @@ final class ReplicaLog implements SharedStore.Log {
         snapshot.chunks.set(number);
     }
 
+    private IncompleteSnapshot begin(long index, int term, int chunkCount, RaftGroupMembersView members)
+            throws IOException {
+        deleteSnapshotChunks(index, 0);
+        IncompleteSnapshot snapshot = new IncompleteSnapshot(
+                format.writeSnapshot(index, term, chunkCount, members), term, chunkCount, new BitSet());
+        incomplete.put(index, snapshot);
+        return snapshot;
+    }
+
     @Override
     public void persistIfEmpty(SnapshotEntry snapshot) throws IOException {
         long index = snapshot.getIndex();
         if (snapshot.getSnapshotChunkCount() == 0 && index > snapshotIndex) {
-            deleteSnapshotChunks(index, 0);
-            ByteString description = format.writeSnapshot(index, snapshot.getTerm(), 0, snapshot.getGroupMembersView());
-            incomplete.put(index, new IncompleteSnapshot(description, 0, new BitSet()));
+            begin(index, snapshot.getTerm(), 0, snapshot.getGroupMembersView());
             completeSnapshots();
             truncateLogEntriesUntil(index);
+        }
+        flush();
+        if (snapshotIndex < index) {
+            IncompleteSnapshot stored = incomplete.get(index);
+            throw new IOException("cannot acknowledge snapshot " + index + ": the store has only "
+                    + (stored == null ? 0 : stored.chunks.cardinality()) + " of its "
+                    + snapshot.getSnapshotChunkCount() + " chunks");
         }
     }
 

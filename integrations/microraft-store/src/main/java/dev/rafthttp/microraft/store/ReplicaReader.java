@@ -13,22 +13,22 @@ import org.rocksdb.RocksDBException;
 
 /** Reads what a {@link ReplicaLog} has written, which may end after any of its writes. */
 final class ReplicaReader {
-    private final Database database;
+    private final DatabaseReader database;
     private final long group;
     private final ReplicaFormat format;
 
-    ReplicaReader(Database database, long group, ReplicaFormat format) {
+    ReplicaReader(DatabaseReader database, long group, ReplicaFormat format) {
         this.database = database;
         this.group = group;
         this.format = format;
     }
 
-    static boolean exists(Database database, long group) throws RocksDBException {
+    static boolean exists(DatabaseReader database, long group) throws RocksDBException {
         return database.get(Keys.of(group, Keys.INITIAL_MEMBERS)) != null;
     }
 
     /** Returns the range of the chunks that are newer than the complete snapshot, if there are any. */
-    static Optional<Keys.Range> incompleteSnapshots(Database database, long group) throws RocksDBException {
+    static Optional<Keys.Range> incompleteSnapshots(DatabaseReader database, long group) throws RocksDBException {
         long complete = ReplicaFormat.snapshotIndex(database.get(Keys.of(group, Keys.SNAPSHOT)));
         Keys.Range newer = Keys.ofIndexes(group, Keys.CHUNK, complete + 1, Long.MAX_VALUE);
         return database.isEmpty(newer) ? Optional.empty() : Optional.of(newer);

@@ -1,17 +1,11 @@
 package dev.rafthttp.microraft.store;
 
-import java.util.List;
-import java.util.function.Consumer;
-import org.rocksdb.AbstractEventListener;
-import org.rocksdb.BackgroundErrorReason;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.Cache;
 import org.rocksdb.CompressionType;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
-import org.rocksdb.RocksDBException;
-import org.rocksdb.Status;
 import org.rocksdb.WALRecoveryMode;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,29 +21,20 @@ final class RocksOptions implements AutoCloseable {
     private static final int MIB = 1 << 20;
 
     private final Cache cache = new LRUCache(8 * MIB, 0);
-    private final org.rocksdb.Logger logger = new Slf4jLogger();
-    private final AbstractEventListener listener;
+    private final Slf4jLogger logger = new Slf4jLogger();
     private final Options options;
 
-    /** @param onBackgroundError called on RocksDB's thread when a flush or a compaction fails */
-    RocksOptions(Consumer<RocksDBException> onBackgroundError) {
-        listener = new AbstractEventListener(AbstractEventListener.EnabledEventCallback.ON_BACKGROUND_ERROR) {
-            @Override
-            public void onBackgroundError(BackgroundErrorReason reason, Status error) {
-                onBackgroundError.accept(new RocksDBException(error));
-            }
-        };
+    RocksOptions() {
         options = new Options()
                 .setLogger(logger)
-                .setListeners(List.of(listener))
                 .setStatsDumpPeriodSec(0)
                 .setStatsPersistPeriodSec(0)
                 .setMergeOperatorName("uint64add")
-                // The other modes reject a torn write, after which the store must open. Database finds real damage.
+                // The other modes reject a torn write, after which the store must open. VerifiedDatabase finds damage.
                 .setWalRecoveryMode(WALRecoveryMode.PointInTimeRecovery)
                 .setMaxBgErrorResumeCount(0)
-                // Overwriting a log needs no sync of the file system's journal, unlike appending to one.
-                .setRecycleLogFileNum(3)
+                // Recycling is faster, but recovery could take an old value in a reused log for a record.
+                .setRecycleLogFileNum(0)
                 .setWriteBufferSize(16 * MIB)
                 .setMaxWriteBufferNumber(3)
                 .setMaxBytesForLevelBase(64 * MIB)
@@ -70,16 +55,22 @@ final class RocksOptions implements AutoCloseable {
         return options;
     }
 
+    /** Returns the last error that RocksDB has logged, which is its only account of a background failure. */
+    String lastError() {
+        return logger.lastError;
+    }
+
     @Override
     public void close() {
         options.close();
-        listener.close();
         logger.close();
         cache.close();
     }
 
     /** Replaces RocksDB's log file, which would change a directory even while it is only verified. */
     private static final class Slf4jLogger extends org.rocksdb.Logger {
+        private volatile String lastError = "a flush or a compaction has failed";
+
         Slf4jLogger() {
             super(InfoLogLevel.WARN_LEVEL);
         }
@@ -88,6 +79,9 @@ final class RocksOptions implements AutoCloseable {
         protected void log(InfoLogLevel level, String message) {
             // Errors reach the application as exceptions, and the warnings describe normal backpressure and recovery.
             LOG.debug("RocksDB: {}", message);
+            if (level == InfoLogLevel.ERROR_LEVEL) {
+                lastError = message;
+            }
         }
     }
 }

@@ -140,10 +140,8 @@ final class StoreDirectory implements AutoCloseable {
         // Another process may have been faster.
         checkUnused(path);
         Path prepared = path.resolve("db.new");
+        SafeFiles.deleteTree(prepared);
         SafeFiles.createDirectories(prepared);
-        for (Path leftover : SafeFiles.list(prepared).keySet()) {
-            Files.delete(leftover);
-        }
         Database.create(prepared);
         Path draft = prepared.resolve("OWNER.new");
         try (FileChannel file = SafeFiles.openPrivate(draft, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {

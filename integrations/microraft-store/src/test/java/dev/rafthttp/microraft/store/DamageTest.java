@@ -10,6 +10,7 @@ import dev.rafthttp.microraft.internal.SharedStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -27,6 +28,7 @@ class DamageTest {
     private static final String TABLE = "\\d+\\.sst";
     private static final String LOST = "it has lost synced writes";
     private static final String DAMAGED = "it is damaged";
+    private static final byte[] GARBAGE = "torn write".repeat(5000).getBytes(UTF_8);
 
     @TempDir
     Path directory;
@@ -61,7 +63,11 @@ class DamageTest {
                 of("a bit of a table", DAMAGED, path -> flipBit(Directories.last(path, TABLE))),
                 of("a table cut", DAMAGED, path -> cutEnd(Directories.last(path, TABLE), 100)),
                 of("a table deleted", DAMAGED, path -> Files.delete(Directories.last(path, TABLE))),
-                of("a bit of the manifest", DAMAGED, path -> flipBit(Directories.last(path, "MANIFEST.*"))),
+                of("a bit of the manifest", LOST, path -> flipBit(Directories.last(path, "MANIFEST.*"))),
+                of("the manifest's last record zeroed after its sync", LOST, path -> {
+                    Path manifest = Directories.last(path, "MANIFEST.*");
+                    Directories.overwrite(manifest, Files.size(manifest) - 30, new byte[30]);
+                }),
                 of("the manifest deleted", DAMAGED, path -> Files.delete(Directories.last(path, "MANIFEST.*"))),
                 of("the manifest's last record cut, and no note", LOST, path -> {
                     cutEnd(Directories.last(path, "MANIFEST.*"), 30);
@@ -90,11 +96,20 @@ class DamageTest {
                 of("the note deleted", "", path -> Files.delete(path.resolve("synced"))),
                 of("the note emptied", "", path -> Directories.cut(path.resolve("synced"), 0)),
                 of("the note torn", "", path -> Directories.overwrite(path.resolve("synced"), 0, new byte[] {1})),
-                of("garbage after the log", "", path -> {
-                    Path wal = Directories.last(path, WAL);
-                    Directories.overwrite(
-                            wal, Files.size(wal), "torn write".repeat(50).getBytes(UTF_8));
-                }));
+                of("garbage after the log", "", path -> append(Directories.last(path, WAL), GARBAGE)),
+                of("garbage after the manifest", "", path -> append(Directories.last(path, "MANIFEST.*"), GARBAGE)),
+                of("a record of the manifest half zeroed", "", path -> {
+                    Path manifest = Directories.last(path, "MANIFEST.*");
+                    append(manifest, Arrays.copyOf(Arrays.copyOf(Files.readAllBytes(manifest), 12), 512));
+                }),
+                of("the files of an interrupted start torn", "", path -> {
+                    for (String name : List.of(
+                            "000097.sst", "000098.log", "MANIFEST-000099", "000099.dbtmp", "OPTIONS-000100.dbtmp")) {
+                        Files.write(path.resolve("db").resolve(name), GARBAGE);
+                    }
+                }),
+                of("the options torn", "", path -> Files.write(Directories.last(path, "OPTIONS.*"), GARBAGE)),
+                of("IDENTITY emptied", "", path -> Directories.cut(path.resolve("db/IDENTITY"), 0)));
     }
 
     @ParameterizedTest
@@ -139,6 +154,10 @@ class DamageTest {
         byte[] bytes = Files.readAllBytes(file);
         bytes[bytes.length / 2] ^= 1;
         Files.write(file, bytes);
+    }
+
+    private static void append(Path file, byte[] bytes) throws IOException {
+        Directories.overwrite(file, Files.size(file), bytes);
     }
 
     private static void cutEnd(Path file, int bytes) throws IOException {

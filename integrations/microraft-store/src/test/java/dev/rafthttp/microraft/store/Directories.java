@@ -37,6 +37,16 @@ final class Directories {
         return hashes;
     }
 
+    /** The source may be in another file system, and the target must not exist. */
+    static Path copy(Path source, Path target) throws IOException {
+        try (Stream<Path> files = Files.walk(source)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, target.resolve(source.relativize(file).toString()));
+            }
+        }
+        return target;
+    }
+
     static void cut(Path file, long length) throws IOException {
         try (RandomAccessFile opened = new RandomAccessFile(file.toFile(), "rw")) {
             opened.setLength(length);

@@ -16,8 +16,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the store's disk space, and what happens to its process. The full disk needs root. */
 class DiskIT {
     private static final int MIB = 1 << 20;
+    private static final String WAL = "\\d+\\.log";
 
     @TempDir
     Path directory;
@@ -57,7 +60,6 @@ class DiskIT {
                 log.flush();
             }
 
-            // RocksDB keeps its write-ahead logs for reuse.
             await().atMost(Timeouts.LONG).ignoreExceptions().until(() -> size() < 70 * MIB);
         }
     }
@@ -93,10 +95,10 @@ class DiskIT {
         }
     }
 
-    /** After about 35 MB, RocksDB overwrites an old log, so a torn write is mixed with intact older records. */
+    /** The writes fill several logs, and RocksDB has flushed some of them. */
     @Test
     @ExpectedErrors("the power has failed")
-    void shouldKeepSyncedEntriesWhenPowerFailsWhileLogIsReused() throws IOException {
+    void shouldKeepSyncedEntriesWhenPowerFailsAfterFlushes() throws IOException {
         long seed = Seed.or(1);
         Random random = new Random(seed);
         for (int round = 0; round < Integer.getInteger("power.rounds", 4); round++) {
@@ -153,6 +155,81 @@ class DiskIT {
                 .isGreaterThan(10);
     }
 
+    /** A reused log would still contain its old values, which recovery can take for records. */
+    @Test
+    void shouldLeaveNoOldValueInLogWhenLogsHaveChanged() throws IOException {
+        try (MemberStore store = Models.open(directory)) {
+            SharedStore.Log log = Models.create(store, 7);
+            long index = 0;
+            for (int change = 0; change < 3; change++) {
+                index = fillLog(directory, log, index);
+                int tables = change + 1;
+                await().atMost(Timeouts.LONG)
+                        .ignoreExceptions()
+                        .until(() -> Directories.files(directory, WAL).size() == 1
+                                && Directories.files(directory, ".*sst").size() >= tables);
+            }
+
+            assertThat(Files.size(Directories.last(directory, WAL))).isLessThan(2 * MIB);
+        }
+    }
+
+    /** Appends entries until RocksDB begins a new log and flushes the old one. Returns the last index. */
+    private static long fillLog(Path store, SharedStore.Log log, long lastIndex) throws IOException {
+        long index = lastIndex;
+        for (String first = newestLog(store); first.equals(newestLog(store)); log.flush()) {
+            log.persistLogEntries(List.of(Models.entry(++index, 1, "x".repeat(MIB / 2))));
+        }
+        return index;
+    }
+
+    private static String newestLog(Path store) {
+        return Collections.max(List.of(store.resolve("db").toFile().list((parent, name) -> name.matches(WAL))));
+    }
+
+    @Test
+    void shouldFailIdleStoreWhenFlushFindsDiskFull() {
+        String script = "mount -t tmpfs -o size=60m tmpfs \"$0\" && exec \"$@\"";
+        List<Object> words = new ArrayList<>(List.of("unshare", "--mount", "sh", "-c", script, directory));
+        words.addAll(Jvm.main(List.of(), IdleWriter.class, List.of(directory.toString()))
+                .words());
+
+        assertThat(Command.of(words).check()).contains("failure: cannot write the store", ".sst");
+    }
+
+    @Test
+    void shouldUseRocksDbsOwnWaysToFindLibraryWhenTemporaryDirectoryIsUnusable(@TempDir Path library)
+            throws IOException {
+        Path missing = directory.resolve("missing");
+        assertThat(writer(missing).run().stderr()).contains("cannot unpack RocksDB's native library into " + missing);
+
+        for (int start = 0; start < 2; start++) {
+            try (ChildProcess writer = writer(missing)
+                    .env("ROCKSDB_SHAREDLIB_DIR", library.toString())
+                    .startPiped()) {
+                assertThat(writer.process().inputReader().readLine()).matches("\\d+");
+                writer.kill();
+            }
+            assertThat(library.toFile().list()).hasSize(1);
+        }
+
+        try (ChildProcess writer =
+                writer(missing).env("LD_LIBRARY_PATH", library.toString()).startPiped()) {
+            assertThat(writer.process().inputReader().readLine()).matches("\\d+");
+        }
+    }
+
+    @Test
+    void shouldNameCauseWhenLibraryDoesNotLink(@TempDir Path broken) {
+        Command writer = Jvm.main(List.of(), Writer.class, List.of(directory.toString()));
+        String script = "mount -t tmpfs -o noexec tmpfs \"$0\" && ROCKSDB_SHAREDLIB_DIR=$0 exec \"$@\"";
+        List<Object> words = new ArrayList<>(List.of("unshare", "--mount", "sh", "-c", script, broken));
+        words.addAll(writer.words());
+
+        assertThat(Command.of(words).run().stderr())
+                .contains("cannot load RocksDB's native library: " + broken, "mounted with noexec");
+    }
+
     private Command writer(Path temporary) {
         return Jvm.main(List.of("-Djava.io.tmpdir=" + temporary), Writer.class, List.of(directory.toString()));
     }
@@ -161,6 +238,27 @@ class DiskIT {
         return Directories.files(directory, ".*").stream()
                 .mapToLong(file -> file.toFile().length())
                 .sum();
+    }
+
+    /** Leaves room for the logs but not for a table, stops writing at the first flush, and prints the failure. */
+    static final class IdleWriter {
+        private IdleWriter() {}
+
+        public static void main(String[] args) throws Exception {
+            Path path = Path.of(args[0]);
+            try (MemberStore store = Models.open(path)) {
+                SharedStore.Log log = Models.create(store, 7);
+                long spare = path.toFile().getUsableSpace() - 22 * MIB;
+                Files.write(path.resolve(".filler"), new byte[(int) spare]);
+                try {
+                    fillLog(path, log, 0);
+                } catch (IOException e) {
+                    System.out.println("the last write was slower than the flush: " + e);
+                }
+                IOException failure = log.failure().get(Timeouts.LONG.toSeconds(), TimeUnit.SECONDS);
+                System.out.println("failure: " + failure.getMessage());
+            }
+        }
     }
 
     /** Appends entries of 64 KiB, and prints how many are durable. */

@@ -20,11 +20,16 @@ import dev.rafthttp.testkit.Samples;
 import dev.rafthttp.testkit.Stubs;
 import dev.rafthttp.testkit.Timeouts;
 import io.microraft.RaftConfig;
+import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.RaftRole;
+import io.microraft.model.log.SnapshotChunk;
+import io.microraft.model.log.SnapshotEntry;
 import io.microraft.persistence.RestoredRaftState;
 import io.microraft.statemachine.StateMachine;
 import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -40,6 +45,7 @@ import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.RocksDBException;
 
@@ -341,6 +347,70 @@ class MemberStoreTest {
                 assertThat(Models.describe(Models.restore(store, group)))
                         .isEqualTo(Files.readAllLines(Samples.path("0.2.0/member-store.txt")));
             }
+        }
+    }
+
+    /** Without its MANIFEST's last record, the killed store needs both of its recycled logs. */
+    @ParameterizedTest
+    @CsvSource({"stopped, false", "killed, false", "killed, true"})
+    void shouldOpenSampleWithRecycledLogs(String end, boolean isFlushTorn) throws IOException {
+        Path sample = directory.resolve("sample");
+        try (FileSystem zip = FileSystems.newFileSystem(Samples.path("c95568f9f/member-store-" + end + ".zip"))) {
+            Directories.copy(zip.getPath("/"), sample);
+        }
+        if (isFlushTorn) {
+            Path manifest = Directories.last(sample, "MANIFEST.*");
+            Directories.overwrite(manifest, Files.size(manifest) - 20, new byte[20]);
+        }
+
+        for (int start = 0; start < 2; start++) {
+            try (MemberStore store = MemberStore.open(sample, Models.CLUSTER, Models.MEMBER)) {
+                assertThat(Models.describe(Models.restore(store, 7)))
+                        .isEqualTo(Files.readAllLines(Samples.path("c95568f9f/member-store.txt")));
+            }
+        }
+    }
+
+    @Test
+    void shouldCompleteSnapshotWhenItsChunksListMembersDifferently() throws IOException {
+        List<RaftEndpoint> reordered = List.of(MemberEndpoint.of(12), Models.endpoint(2), local);
+        SnapshotChunk first = Models.chunk(9, 1, 0, 2, "first");
+        SnapshotChunk second = Models.FACTORY
+                .createSnapshotChunkBuilder()
+                .setIndex(9)
+                .setTerm(1)
+                .setSnapshotChunkIndex(1)
+                .setSnapshotChunkCount(2)
+                .setOperation("second")
+                .setGroupMembersView(Models.FACTORY
+                        .createRaftGroupMembersViewBuilder()
+                        .setLogIndex(9)
+                        .setMembers(reordered)
+                        .setVotingMembers(reordered.subList(1, 3))
+                        .build())
+                .build();
+        SnapshotEntry snapshot = Models.FACTORY
+                .createSnapshotEntryBuilder()
+                .setIndex(9)
+                .setTerm(1)
+                .setGroupMembersView(first.getGroupMembersView())
+                .setSnapshotChunks(List.of(first, second))
+                .build();
+        try (MemberStore store = Models.open(directory)) {
+            SharedStore.Log log = Models.create(store, 7);
+            log.persistSnapshotChunk(first);
+            assertThatThrownBy(() -> log.persistIfEmpty(snapshot))
+                    .isInstanceOf(IOException.class)
+                    .hasMessage("cannot acknowledge snapshot 9: the store has only 1 of its 2 chunks");
+
+            log.persistSnapshotChunk(second);
+            log.persistIfEmpty(snapshot);
+        }
+
+        try (MemberStore store = Models.open(directory)) {
+            assertThat(Models.chunks(Models.restore(store, 7)))
+                    .extracting(SnapshotChunk::getOperation)
+                    .containsExactly("first", "second");
         }
     }
 

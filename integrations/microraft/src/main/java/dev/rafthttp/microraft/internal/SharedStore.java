@@ -45,7 +45,12 @@ public interface SharedStore<C> {
          */
         CompletableFuture<Void> flushAsync() throws IOException;
 
-        /** Stores a snapshot if it has no chunks. MicroRaft accepts such a snapshot, but passes only chunks to a store. */
+        /**
+         * Waits until a snapshot that the node has taken or installed is durable. Stores it if it has no chunks, because
+         * MicroRaft accepts such a snapshot, but passes only chunks to a store.
+         *
+         * @throws IOException if the store has not completed the snapshot, which the node must then not acknowledge
+         */
         void persistIfEmpty(SnapshotEntry snapshot) throws IOException;
 
         /** Returns whether all of this replica's writes are durable. */

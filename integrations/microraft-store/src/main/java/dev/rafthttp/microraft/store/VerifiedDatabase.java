@@ -1,0 +1,97 @@
+package dev.rafthttp.microraft.store;
+
+import dev.rafthttp.internal.io.TemporaryDirectory;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.DbPath;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+
+/**
+ * A database that is intact and contains every batch that it has synced. It is open for reading only and changes no
+ * file, because recovery would destroy the evidence of damage. Not thread-safe.
+ */
+final class VerifiedDatabase implements AutoCloseable {
+    private final RocksOptions options = new RocksOptions();
+    private final Manifest manifest;
+    private final RocksDB rocks;
+    private final long batches;
+
+    /** Stands in for the database's directory if its MANIFEST is torn. */
+    private @Nullable TemporaryDirectory repaired;
+
+    /** @param noted a number of batches that are known to be synced */
+    VerifiedDatabase(Path path, long noted) throws IOException {
+        RocksDB opened = null;
+        try {
+            manifest = readManifest(path);
+            opened =
+                    RocksDB.openReadOnly(options.get(), withIntactManifest(path).toString());
+            rocks = opened;
+            rocks.verifyChecksum();
+            batches = Keys.decodeCount(rocks.get(Keys.BATCH_COUNT));
+            long synced = Math.max(noted, Keys.decodeCount(rocks.get(Keys.LAST_BATCH)));
+            if (batches < synced) {
+                throw new IOException("it has lost synced writes: it contains only " + batches + " of " + synced
+                        + " batches; replace the member under a new ID");
+            }
+        } catch (RocksDBException e) {
+            release(opened);
+            throw damaged(e);
+        } catch (Throwable e) {
+            release(opened);
+            throw e;
+        }
+    }
+
+    private static Manifest readManifest(Path path) throws IOException {
+        try {
+            return new Manifest(path);
+        } catch (IOException e) {
+            throw damaged(e);
+        }
+    }
+
+    private static IOException damaged(Exception cause) {
+        return new IOException("it is damaged or unreadable: " + Database.describe(cause), cause);
+    }
+
+    private Path withIntactManifest(Path path) throws IOException {
+        if (!manifest.isTorn()) {
+            return path;
+        }
+        repaired = TemporaryDirectory.create("rafthttp-manifest");
+        manifest.copyIntactPart(repaired.path());
+        options.get().setWalDir(path.toString()).setDbPaths(List.of(new DbPath(path, Long.MAX_VALUE)));
+        return repaired.path();
+    }
+
+    long batches() {
+        return batches;
+    }
+
+    Manifest manifest() {
+        return manifest;
+    }
+
+    DatabaseReader reader() {
+        return new DatabaseReader(rocks);
+    }
+
+    @Override
+    public void close() {
+        release(rocks);
+    }
+
+    private void release(@Nullable RocksDB opened) {
+        if (opened != null) {
+            opened.close();
+        }
+        options.close();
+        if (repaired != null) {
+            repaired.close();
+        }
+    }
+}
