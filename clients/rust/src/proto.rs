@@ -34,7 +34,7 @@ pub mod from_node {
 pub struct ToNode {
     #[prost(
         oneof = "to_node::Frame",
-        tags = "1, 2, 3, 4, 5, 6, 10, 7, 8, 12, 13, 9, 11"
+        tags = "1, 2, 3, 4, 5, 6, 10, 14, 7, 8, 12, 13, 9, 11"
     )]
     pub frame: ::core::option::Option<to_node::Frame>,
 }
@@ -56,6 +56,8 @@ pub mod to_node {
         Ping(super::Ping),
         #[prost(message, tag = "10")]
         Draining(super::Draining),
+        #[prost(message, tag = "14")]
+        Down(super::Down),
         #[prost(bytes, tag = "7")]
         Chunk(::prost::bytes::Bytes),
         #[prost(message, tag = "8")]
@@ -220,6 +222,11 @@ pub struct Loss {
     pub reason: ::prost::alloc::string::String,
     #[prost(string, tag = "4")]
     pub detail: ::prost::alloc::string::String,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Down {
+    #[prost(uint64, tag = "1")]
+    pub member: u64,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Ping {}

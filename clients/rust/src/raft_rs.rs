@@ -79,6 +79,8 @@ pub enum Event {
     },
     /// Messages may have been lost. Call `RawNode::report_unreachable` for each affected group.
     Loss(Loss),
+    /// A hint that this member is down; see [`crate::Event::Down`].
+    Down(u64),
     /// The sidecar stops after this grace period, so a leader should transfer its leadership.
     Draining(Duration),
 }
@@ -322,6 +324,7 @@ impl Transport {
             crate::Event::Connected => Event::Connected,
             crate::Event::Disconnected => Event::Disconnected,
             crate::Event::Loss(loss) => Event::Loss(loss),
+            crate::Event::Down(member) => Event::Down(member),
             crate::Event::Draining(grace) => Event::Draining(grace),
             crate::Event::Message(message) => {
                 let from = message.member;

@@ -176,6 +176,7 @@ impl SessionTask {
                     let bytes = size_of_val(&groups[..]) + reason.len() + detail.len();
                     self.deliver(Event::Loss(Loss { member, groups, reason, detail }), bytes).await;
                 }
+                Frame::Down(down) if down.member != 0 => self.deliver(Event::Down(down.member), 0).await,
                 Frame::MembershipResult(result) => {
                     let result = result.into_result().inspect_err(|error| warn!("failed to update peers: {error}"));
                     self.shared.with(|state| state.answer_membership(&result));

@@ -119,7 +119,7 @@ impl<C: TypeConfig> Server<C> {
                     crate::Event::Loss(loss) => self.calls.on_loss(&loss),
                     crate::Event::Disconnected => self.calls.on_session_end(),
                     crate::Event::Draining(grace) => on_event(Event::Draining(grace)),
-                    crate::Event::Connected => {}
+                    crate::Event::Connected | crate::Event::Down(_) => {}
                 },
             }
             if let Err((member, error)) = result {

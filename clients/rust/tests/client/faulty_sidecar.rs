@@ -63,6 +63,7 @@ async fn run_node(mut events: Events, delivered: UnboundedSender<String>) {
     loop {
         match events.recv().await.unwrap() {
             Event::Message(message) => delivered.send(format!("message from {}", message.member)).unwrap(),
+            Event::Down(member) => delivered.send(format!("down {member}")).unwrap(),
             Event::Snapshot(offer) => drop(tokio::spawn(receive(offer, delivered.clone()))),
             _ => {}
         }

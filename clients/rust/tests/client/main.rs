@@ -9,6 +9,8 @@ mod faulty_sidecar;
 mod proto;
 #[cfg(feature = "raft-rs")]
 mod raft_rs;
+#[cfg(feature = "raft-rs")]
+mod readme;
 #[cfg(all(feature = "raft-rs", feature = "tls"))]
 mod real_sidecars;
 #[cfg(all(feature = "raft-rs", feature = "testing"))]
