@@ -65,6 +65,19 @@
       </exclusions>
     </dependency>
     <dependency>
+      <!-- Only to build it first. It runs on a class path of its own. -->
+      <groupId>dev.rafthttp</groupId>
+      <artifactId>rafthttp-bench-ratis</artifactId>
+      <version>${project.version}</version>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
       <scope>compile</scope>

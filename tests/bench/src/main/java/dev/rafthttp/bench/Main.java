@@ -18,6 +18,7 @@ import picocli.CommandLine.Parameters;
             Snapshots.class,
             Peers.class,
             Writes.class,
+            Failover.class,
             Wan.class,
             Compare.class,
             Report.class

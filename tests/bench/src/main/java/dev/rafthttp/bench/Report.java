@@ -13,12 +13,16 @@ import static dev.rafthttp.bench.report.Results.MICRORAFT_STORES;
 
 import dev.rafthttp.bench.compare.Runner;
 import dev.rafthttp.bench.compare.Scenario;
+import dev.rafthttp.bench.failover.ClusterKind;
+import dev.rafthttp.bench.failover.FailoverRuns;
+import dev.rafthttp.bench.failover.Fault;
 import dev.rafthttp.bench.link.SidecarProcess;
 import dev.rafthttp.bench.measure.Host;
 import dev.rafthttp.bench.measure.Lines;
 import dev.rafthttp.bench.measure.Table;
 import dev.rafthttp.bench.report.Page;
 import dev.rafthttp.bench.report.Results;
+import dev.rafthttp.bench.writes.Load;
 import dev.rafthttp.bench.writes.LogLocation;
 import dev.rafthttp.bench.writes.StoreKind;
 import dev.rafthttp.bench.writes.WanRuns;
@@ -29,6 +33,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +47,7 @@ import picocli.CommandLine.Spec;
 /** Runs the published benchmarks, records their results, and generates the pages from that record. */
 @Command(
         name = "report",
-        description = "Run all benchmarks (about 30 minutes), and update the benchmark page and the README.",
+        description = "Run all benchmarks (about an hour), and update the benchmark page and the README.",
         mixinStandardHelpOptions = true)
 final class Report implements Callable<Integer> {
     private static final List<Scenario> SCENARIOS =
@@ -76,11 +81,7 @@ final class Report implements Callable<Integer> {
         if (!renderOnly) {
             measure(record, spec.commandLine().getErr());
         }
-        for (Map.Entry<String, String> page : Page.render(Results.read(record)).entrySet()) {
-            Path file = out.resolve(page.getKey());
-            Files.createDirectories(file.getParent());
-            Files.writeString(file, page.getValue());
-        }
+        Page.write(Results.read(record), out);
         return 0;
     }
 
@@ -134,6 +135,7 @@ final class Report implements Callable<Integer> {
             benchmarks.put(scenario.toString(), () -> runner.run(scenario, scenario.contenders()));
         }
         WanRuns.checkLink();
+        FailoverRuns.checkEtcd();
         GO_STORES.forEach(StoreKind::build);
         HASHICORP_STORES.forEach(StoreKind::build);
         Path launcher = SidecarProcess.install();
@@ -152,12 +154,32 @@ final class Report implements Callable<Integer> {
         benchmarks.put(
                 Results.HASHICORP_STORE, () -> warm.measure(HASHICORP_STORES, LogLocation.MEMORY, host, progress));
         benchmarks.put(Results.WAN, () -> wan.measure(host, progress));
+        WriteRuns delayed = new WriteRuns(
+                Load.combine(List.of(2, 10), List.of(64), 2_000, 64, true),
+                new Workload(128, 1, Workload.SNAPSHOT_INTERVAL, true),
+                0,
+                quick ? 0 : 25,
+                quick ? 1 : 2,
+                rounds,
+                null);
+        benchmarks.put(
+                Results.ROUND_TRIPS, () -> delayed.measure(Results.GROUP_STORES, LogLocation.DISK, host, progress));
+        FailoverRuns failover = new FailoverRuns(
+                List.of(ClusterKind.values()),
+                List.of(Fault.values()),
+                Results.GROUP_COUNTS,
+                FailoverRuns.MEMBERS,
+                Duration.ZERO,
+                Duration.ofMillis(FailoverRuns.SETTLE_MILLIS),
+                quick ? 1 : FailoverRuns.ROUNDS,
+                launcher);
+        benchmarks.put(Results.FAILOVER, () -> failover.measure(host, progress));
         return benchmarks;
     }
 
     private WriteRuns writeRuns(List<Integer> writers, int groups, int firstSeconds, int warmUpSeconds, Path launcher) {
         return new WriteRuns(
-                writers,
+                writers.stream().map(Load::writers).toList(),
                 Workload.small(groups),
                 firstSeconds,
                 quick ? 0 : warmUpSeconds,

@@ -3,6 +3,9 @@ package dev.rafthttp.bench;
 import dev.rafthttp.bench.link.SidecarProcess;
 import dev.rafthttp.bench.measure.Host;
 import dev.rafthttp.bench.measure.Lines;
+import dev.rafthttp.bench.measure.Table;
+import dev.rafthttp.bench.report.Results;
+import dev.rafthttp.bench.writes.Load;
 import dev.rafthttp.bench.writes.LogLocation;
 import dev.rafthttp.bench.writes.StoreKind;
 import dev.rafthttp.bench.writes.Workload;
@@ -20,6 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -31,6 +35,9 @@ import picocli.CommandLine.Spec;
         description = "Measure the write performance of a replicated store over different transports.",
         mixinStandardHelpOptions = true)
 final class Writes implements Callable<Integer> {
+    static final String LAUNCHER =
+            "path to the rafthttp launcher (default: bin/rafthttp in this checkout, with a fresh startup cache)";
+
     @Spec
     private CommandSpec spec;
 
@@ -48,6 +55,22 @@ final class Writes implements Callable<Integer> {
             split = ",",
             description = "comma-separated numbers of concurrent clients (default ${DEFAULT-VALUE})")
     private List<Integer> writers = List.of(64, 8, 1);
+
+    @Option(
+            names = "--round-trips",
+            split = ",",
+            description = "delays between the members in ms. This and the next three options need"
+                    + " microraft-groups or sofajraft (default ${DEFAULT-VALUE})")
+    private List<Integer> roundTrips = List.of(0);
+
+    @Option(names = "--rate", description = "also measure the latency at this many writes per second")
+    private int rate;
+
+    @Option(names = "--readers", description = "also measure this many clients with linearizable reads")
+    private int readers;
+
+    @Option(names = "--follower", description = "also send each load to a follower")
+    private boolean addsFollower;
 
     @Option(names = "--size", description = "value size in bytes (default ${DEFAULT-VALUE})")
     private int size = 128;
@@ -79,12 +102,11 @@ final class Writes implements Callable<Integer> {
     @Option(names = "--rounds", description = "number of warm rounds (default ${DEFAULT-VALUE})")
     private int rounds = 5;
 
-    @Option(
-            names = "--launcher",
-            paramLabel = "FILE",
-            description = "path to the rafthttp launcher (default: bin/rafthttp in this checkout,"
-                    + " with a fresh startup cache)")
+    @Option(names = "--launcher", paramLabel = "FILE", description = LAUNCHER)
     private @Nullable Path launcher;
+
+    @Mixin
+    private Publication publication = new Publication();
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -98,6 +120,12 @@ final class Writes implements Callable<Integer> {
             throw new ParameterException(
                     spec.commandLine(), "--groups " + groups + " needs --stores microraft-groups or sofajraft");
         }
+        List<Load> loads = loads();
+        if (publication.isRequested()
+                && !(kinds.equals(Results.GROUP_STORES) && logs.equals(List.of(LogLocation.DISK)))) {
+            throw new ParameterException(
+                    spec.commandLine(), "--publish needs --stores microraft-groups,sofajraft and --log disk");
+        }
         Arguments.atLeast(spec.commandLine(), "--first", firstSeconds, 0);
         Arguments.atLeast(spec.commandLine(), "--warm-up", warmUpSeconds, 0);
         Arguments.atLeast(spec.commandLine(), "--seconds", seconds, 1);
@@ -107,8 +135,8 @@ final class Writes implements Callable<Integer> {
             sidecar = SidecarProcess.install();
         }
         WriteRuns runs = new WriteRuns(
-                writers,
-                new Workload(size, groups, snapshotInterval),
+                loads,
+                new Workload(size, groups, snapshotInterval, roundTrips.stream().anyMatch(millis -> millis > 0)),
                 firstSeconds,
                 warmUpSeconds,
                 seconds,
@@ -119,10 +147,25 @@ final class Writes implements Callable<Integer> {
         Host host = new Host(err);
         out.print(caption());
         for (LogLocation log : logs) {
-            out.printf("%n%s", runs.measure(kinds, log, host, err).markdown(log.title(), WriteTable.RATIOS));
+            Table table = runs.measure(kinds, log, host, err);
+            out.printf("%n%s", table.markdown(log.title(), WriteTable.RATIOS));
             out.flush();
+            publication.publish(spec.commandLine(), Results.ROUND_TRIPS, table);
         }
         return 0;
+    }
+
+    private List<Load> loads() {
+        roundTrips.forEach(millis -> Arguments.atLeast(spec.commandLine(), "--round-trips", millis, 0));
+        Arguments.atLeast(spec.commandLine(), "--rate", rate, 0);
+        Arguments.atLeast(spec.commandLine(), "--readers", readers, 0);
+        List<Load> loads = Load.combine(roundTrips, writers, rate, readers, addsFollower);
+        if (!kinds.stream().allMatch(kind -> kind.hasGroups() || loads.stream().allMatch(kind::supports))) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--round-trips, --rate, --readers and --follower need --stores microraft-groups or sofajraft");
+        }
+        return loads;
     }
 
     /** Returns a caption with the settings needed to reproduce the run. */

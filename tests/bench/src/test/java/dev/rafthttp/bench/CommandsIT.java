@@ -2,6 +2,7 @@ package dev.rafthttp.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.bench.failover.ClusterKind;
 import dev.rafthttp.bench.link.Carrier;
 import dev.rafthttp.bench.report.Results;
 import dev.rafthttp.testkit.Checkout;
@@ -153,6 +154,33 @@ class CommandsIT {
     }
 
     @Test
+    void shouldCompareLatencyAndReadsOverDelayedLink() {
+        int status = run(("writes --stores=microraft-groups,sofajraft --log=disk --round-trips=10 --writers=2"
+                        + " --rate=100 --readers=2 --first=0 --warm-up=0 --seconds=1 --rounds=1")
+                .split(" "));
+
+        assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
+        assertThat(out.toString().replaceAll("(?<=\\| )\\d[\\d,.]*(?= \\|)", "N"))
+                .contains(
+                        "| 10 ms, 2 writers: writes/s | N | N |",
+                        "| 10 ms, 100 writes/s: p50, ms | N | N |",
+                        "| 10 ms, 2 readers: reads/s | N | N |");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldMeasureFailover(ClusterKind kind) {
+        Path launcher = Checkout.resolve("apps/dist/target/rafthttp/bin/rafthttp");
+
+        int status = run("failover", "--clusters=" + kind, "--groups=2", "--rounds=1", "--launcher=" + launcher);
+
+        assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
+        assertThat(out.toString())
+                .contains("| killed, ms | suspended, ms |")
+                .containsPattern("\\| \\d[\\d,.]* \\| \\d[\\d,.]* \\|");
+    }
+
+    @Test
     void shouldMeasureWritesAndCatchUpOnSlowLink() {
         int status = run("wan", "--quick", "--rounds=1");
 
@@ -244,6 +272,10 @@ class CommandsIT {
         "paced --seconds 0, --seconds must be at least 1",
         "writes --writers 0, --writers must be at least 1",
         "writes --stores pigeon, pigeon",
+        "writes --rate 100, need --stores microraft-groups or sofajraft",
+        "writes --publish, --publish needs --stores",
+        "failover --members 2, --members must be at least 3",
+        "failover --round-trip 40, need --clusters microraft",
     })
     void shouldRejectInvalidArgument(String arguments, String expectedError) {
         int status = run(arguments.split(" "));

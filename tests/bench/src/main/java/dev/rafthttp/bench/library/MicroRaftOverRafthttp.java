@@ -6,28 +6,21 @@ import dev.rafthttp.microraft.PeerLink;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Path;
 import java.util.List;
 
 /** MicroRaft over rafthttp. */
 public final class MicroRaftOverRafthttp extends MicroRaftStore {
-    private static final String LOOPBACK = "127.0.0.1";
-
-    public MicroRaftOverRafthttp(Path directory, List<Integer> ports) throws IOException {
-        start(directory, ports);
+    public MicroRaftOverRafthttp(Setup setup) throws IOException {
+        super(setup, callback -> link(setup, callback));
     }
 
-    @Override
-    PeerLink link(int index, List<Integer> ports, RaftCallback callback) {
-        JettyRaftTransport transport = JettyRaftTransport.builder(member(index), CLUSTER)
-                .listen(LOOPBACK, ports.get(index))
+    private static PeerLink link(Setup setup, RaftCallback callback) {
+        JettyRaftTransport transport = JettyRaftTransport.builder(member(setup.index()), CLUSTER)
+                .listen(HOST, setup.listenPort())
                 .tls(Certificates.peerTls())
                 .build(callback);
-        for (int i = 0; i < ports.size(); i++) {
-            if (i != index) {
-                transport.addPeer(member(i), List.of(URI.create("https://" + LOOPBACK + ":" + ports.get(i))));
-            }
-        }
+        peerPorts(setup)
+                .forEach((id, port) -> transport.addPeer(id, List.of(URI.create("https://" + HOST + ":" + port))));
         return PeerLink.of(transport);
     }
 }

@@ -8,45 +8,42 @@ import dev.rafthttp.kvstore.kv.KvNode;
 import dev.rafthttp.kvstore.kv.RaftGroup;
 import dev.rafthttp.microraft.PeerLink;
 import dev.rafthttp.microraft.store.MemberStore;
-import java.io.Closeable;
+import dev.rafthttp.testkit.LibraryMember;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
-import java.util.function.ObjLongConsumer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** A three-member cluster of the demo's MicroRaft store, with mutual TLS and logs on disk. */
-abstract class MicroRaftStore implements ObjLongConsumer<byte[]>, Closeable {
+/** A member of the demo's MicroRaft store, with mutual TLS and its log on disk. */
+abstract class MicroRaftStore implements LibraryMember {
     static final ClusterId CLUSTER = new ClusterId(1);
-    private static final int MEMBERS = 3;
     private static final int KEYS = 64;
 
-    private final List<KvNode> nodes = new ArrayList<>();
-    private final List<MemberStore> stores = new ArrayList<>();
+    private final MemberStore store;
+    private final KvNode node;
+    private final AtomicLong writes = new AtomicLong();
 
-    /** Starts the members without waiting for a leader. */
-    final void start(Path directory, List<Integer> ports) throws IOException {
-        List<MemberId> members =
-                IntStream.range(0, MEMBERS).mapToObj(MicroRaftStore::member).toList();
-        RaftGroup group = RaftGroup.of(CLUSTER, members);
-        for (int i = 0; i < MEMBERS; i++) {
-            int index = i;
-            MemberStore store = MemberStore.create(directory.resolve("member-" + i), CLUSTER, members.get(i));
-            stores.add(store);
-            KvNode node = new KvNode(
-                    group,
-                    members.get(i),
-                    store.storage(),
-                    member -> member.link(callback -> link(index, ports, callback)),
-                    // Use a different seed for each member, so that their election timeouts do not expire at the same
-                    // time.
-                    new Random(i));
-            nodes.add(node);
-            node.start();
-        }
+    /** @param link creates the link between the member and its peers */
+    MicroRaftStore(Setup setup, Function<RaftCallback, PeerLink> link) throws IOException {
+        List<MemberId> members = IntStream.range(0, setup.ports().size())
+                .mapToObj(MicroRaftStore::member)
+                .toList();
+        MemberId local = members.get(setup.index());
+        store = MemberStore.create(setup.directory(), CLUSTER, local);
+        node = new KvNode(
+                RaftGroup.of(CLUSTER, members),
+                local,
+                store.storage(),
+                member -> member.link(link),
+                // Use a different seed for each member, so that their election timeouts do not expire at the same
+                // time.
+                new Random(setup.index()));
+        node.start();
     }
 
     /** Returns the member ID for a zero-based index. */
@@ -54,29 +51,32 @@ abstract class MicroRaftStore implements ObjLongConsumer<byte[]>, Closeable {
         return new MemberId(index + 1L);
     }
 
-    /**
-     * Creates the link between a member and its peers.
-     *
-     * @param index the zero-based member index
-     * @param ports the loopback ports of all members
-     */
-    abstract PeerLink link(int index, List<Integer> ports, RaftCallback callback);
+    /** Returns the ports of the other members. */
+    static Map<MemberId, Integer> peerPorts(Setup setup) {
+        return IntStream.range(0, setup.ports().size())
+                .filter(index -> index != setup.index())
+                .boxed()
+                .collect(Collectors.toMap(MicroRaftStore::member, setup.ports()::get));
+    }
 
     @Override
-    public void accept(byte[] value, long number) {
-        nodes.stream()
-                .filter(KvNode::isLeader)
-                .max(Comparator.comparingInt(KvNode::term))
-                .orElseThrow(() -> new IllegalStateException("no leader"))
-                .put("key-" + number % KEYS, ByteString.copyFrom(value))
-                .join();
+    public long leaderTerm(int group) {
+        return node.isLeader() ? node.term() : 0;
+    }
+
+    @Override
+    public boolean knowsLeader(int group) {
+        return node.leader().isPresent();
+    }
+
+    @Override
+    public CompletableFuture<?> write(int group, byte[] value) {
+        return node.put("key-" + writes.getAndIncrement() % KEYS, ByteString.copyFrom(value));
     }
 
     @Override
     public void close() throws IOException {
-        nodes.forEach(KvNode::close);
-        for (MemberStore store : stores) {
-            store.close();
-        }
+        node.close();
+        store.close();
     }
 }

@@ -23,6 +23,7 @@ import static dev.rafthttp.bench.measure.Metric.WIRE;
 
 import dev.rafthttp.bench.compare.Contender;
 import dev.rafthttp.bench.compare.Scenario;
+import dev.rafthttp.bench.failover.FailoverRuns;
 import dev.rafthttp.bench.measure.Metric;
 import dev.rafthttp.bench.measure.Table;
 import dev.rafthttp.bench.writes.StoreKind;
@@ -36,6 +37,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -73,6 +75,15 @@ public final class Page {
         files.put("docs/design/benchmarks.md", page.fill(Files.readString(TEMPLATE)));
         page.charts.forEach(chart -> files.put("docs/" + imageOf(chart), chart.svg()));
         return files;
+    }
+
+    /** Writes the {@linkplain #render rendered} files below a directory. */
+    public static void write(Results results, Path root) throws IOException {
+        for (Map.Entry<String, String> page : render(results).entrySet()) {
+            Path file = root.resolve(page.getKey());
+            Files.createDirectories(file.getParent());
+            Files.writeString(file, page.getValue());
+        }
     }
 
     private void addCharts() {
@@ -115,6 +126,8 @@ public final class Page {
         addTable(Results.GO_STORE, Results.GO_STORES, results.fact("disk"));
         addTable(Results.HASHICORP_STORE, Results.HASHICORP_STORES, "Log in memory");
         addTable(Results.WAN, List.of(StoreKind.GO_ETCD, StoreKind.GO_SIDECAR), WanRuns.LINK.toString());
+        addSeparateTable(Results.ROUND_TRIPS, "Round trip and load");
+        addSeparateTable(Results.FAILOVER, FailoverRuns.TITLE);
         // The bars of "kinds" carry different messages, so none loses to another.
         sections.put(
                 "losses",
@@ -133,6 +146,15 @@ public final class Page {
         // Fail instead of printing a table without one of its columns.
         stores.forEach(store -> table.get(WRITES, store.title()));
         sections.put(name, table.markdown(title, WriteTable.RATIOS).strip());
+    }
+
+    /** Adds a table that its own command can publish, and that the record may therefore lack. */
+    private void addSeparateTable(String name, String title) {
+        String table = results.hasTable(name)
+                ? results.table(name).markdown(title, WriteTable.RATIOS).strip()
+                : "The record does not contain this table.";
+        Optional<String> origin = results.findFact(Results.originOf(name));
+        sections.put(name, table + origin.map(text -> "\n\n" + text).orElse(""));
     }
 
     private String fill(String template) {

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -36,6 +37,8 @@ public final class Results {
     public static final String HASHICORP_STORE = "hashicorp-store";
     public static final String MICRORAFT_STORE = "microraft-store";
     public static final String WAN = "wan";
+    public static final String ROUND_TRIPS = "round-trips";
+    public static final String FAILOVER = "failover";
 
     // The columns of the stores' tables.
     public static final List<StoreKind> GO_STORES = List.of(GO_ETCD, GO_ETCD_MERGED, GO_SIDECAR);
@@ -54,6 +57,11 @@ public final class Results {
     /** Returns the name of the table of the {@link #GROUP_STORES}. */
     public static String groups(int count) {
         return "groups-" + count;
+    }
+
+    /** Returns the name of the fact that says how a table was measured, if that was not part of the report. */
+    public static String originOf(String table) {
+        return table + "-origin";
     }
 
     public static Results read(Path file) throws IOException {
@@ -100,6 +108,10 @@ public final class Results {
 
     public boolean hasTable(String name) {
         return tables.containsKey(name);
+    }
+
+    Optional<String> findFact(String name) {
+        return Optional.ofNullable(facts.get(name));
     }
 
     public String fact(String name) {

@@ -5,6 +5,7 @@ public enum Figure {
     START_SECONDS("time to elect a leader, s"),
     CATCH_UP("time to catch up, s"),
     WRITES("writes/s"),
+    READS("reads/s"),
     P50("p50, ms"),
     P99("p99, ms"),
     CPU("CPU per write, µs"),

@@ -42,7 +42,7 @@ import org.awaitility.core.ConditionTimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** Runs three {@code examples/etcd-raft} processes, each with a sidecar if the transport needs one. */
-final class GoStore implements Store {
+public final class GoStore implements Store {
     private static final int MEMBERS = 3;
     private static final int NO_LEADER = -1;
     private static final Duration ELECTION_TIMEOUT = Duration.ofMinutes(3);
@@ -59,6 +59,7 @@ final class GoStore implements Store {
     private final List<URI> peerUrls;
     private final List<URI> listenUrls;
     private final List<Command> nodeCommands = new ArrayList<>();
+    private final List<Command> sidecarCommands = new ArrayList<>();
     private final List<ChildProcess> nodes = new ArrayList<>();
     private final List<ChildProcess> sidecars = new ArrayList<>();
     private final Set<Integer> killed = new HashSet<>();
@@ -70,10 +71,20 @@ final class GoStore implements Store {
      * @param link the link between the members, or null for loopback. Sidecars use compression on a link
      */
     GoStore(StoreKind kind, LogLocation log, int size, @Nullable Path launcher, @Nullable WanLink link) {
+        // The certificate is valid only for loopback, and the hashicorp/raft store has no TLS on its own transport.
+        this(kind, log, size, launcher, link, link == null && !kind.isHashicorp());
+    }
+
+    public GoStore(
+            StoreKind kind,
+            LogLocation log,
+            int size,
+            @Nullable Path launcher,
+            @Nullable WanLink link,
+            boolean hasTls) {
         this.kind = kind;
         this.size = size;
-        // The certificate is valid only for loopback, and the hashicorp/raft store has no TLS on its own transport.
-        hasTls = link == null && !kind.isHashicorp();
+        this.hasTls = hasTls;
         List<URI> loopback = SidecarProcess.peerUrls(MEMBERS, hasTls);
         peerUrls = link == null ? loopback : onLink(loopback, link::dialUrl);
         listenUrls = link == null ? loopback : onLink(loopback, link::listenUrl);
@@ -137,8 +148,8 @@ final class GoStore implements Store {
             if (isCompressed) {
                 sidecar.options("--peer-compression=zstd");
             }
-            Path log = directory.path().resolve("sidecar-" + (i + 1) + ".log");
-            sidecars.add(sidecar.fromScript(launcher).in(directory.path()).start(log));
+            sidecarCommands.add(sidecar.fromScript(launcher).in(directory.path()));
+            sidecars.add(launchSidecar(i));
             startNode(i, api.toString());
         }
     }
@@ -160,13 +171,33 @@ final class GoStore implements Store {
         return nodeCommands.get(index).start(directory.path().resolve("node-" + (index + 1) + ".log"));
     }
 
+    private ChildProcess launchSidecar(int index) {
+        return sidecarCommands.get(index).start(directory.path().resolve("sidecar-" + (index + 1) + ".log"));
+    }
+
+    public URI clientUrl(int index) {
+        return clientUrls.get(index);
+    }
+
+    public ChildProcess node(int index) {
+        return nodes.get(index);
+    }
+
+    public ChildProcess sidecar(int index) {
+        return sidecars.get(index);
+    }
+
+    public void restartSidecar(int index) {
+        sidecars.set(index, launchSidecar(index));
+    }
+
     /** Kills a node. Its sidecar keeps running. */
     void killNode(int index) {
         nodes.get(index).kill();
         killed.add(index);
     }
 
-    void restartNode(int index) {
+    public void restartNode(int index) {
         nodes.set(index, launchNode(index));
         killed.remove(index);
     }
@@ -186,7 +217,7 @@ final class GoStore implements Store {
     }
 
     /** Waits until all running members agree on a leader and returns its index. */
-    private int awaitLeader() {
+    public int awaitLeader() {
         try {
             return await().atMost(ELECTION_TIMEOUT)
                     .pollInterval(POLL_INTERVAL)
@@ -234,8 +265,8 @@ final class GoStore implements Store {
     }
 
     @Override
-    public Sample measure(int writers, int seconds) throws IOException, InterruptedException {
-        try (HttpWriters clients = connect(writers)) {
+    public Sample measure(Load load, int seconds) throws IOException, InterruptedException {
+        try (HttpWriters clients = connect(load.count())) {
             return measure(clients.map(client -> client), seconds);
         }
     }
@@ -249,7 +280,7 @@ final class GoStore implements Store {
         int leader = awaitLeader();
         long nodesBefore = cpuNanos(nodes);
         if (sidecars.isEmpty()) {
-            return TimedWrites.run(clients, seconds).sample(cpuNanos(nodes) - nodesBefore);
+            return TimedWrites.run(clients, seconds).sample(Figure.WRITES, cpuNanos(nodes) - nodesBefore);
         }
         Usage leadersSidecar = new Usage(sidecars.get(leader).process().toHandle());
         long switchesBefore = leadersSidecar.read().switches();
@@ -261,7 +292,7 @@ final class GoStore implements Store {
         for (ChildProcess sidecar : sidecars) {
             resident = Math.max(resident, ResidentMemory.peakMib(sidecar.pid()).orElseThrow());
         }
-        return writes.sample(cpuNanos(nodes) - nodesBefore + sidecarNanos)
+        return writes.sample(Figure.WRITES, cpuNanos(nodes) - nodesBefore + sidecarNanos)
                 .with(Figure.SIDECAR_CPU, writes.perWrite(sidecarNanos / 1e3))
                 .with(Figure.WAKE_UPS, writes.perWrite((double) switches))
                 .with(Figure.RESIDENT, resident);

@@ -1,45 +1,52 @@
 package dev.rafthttp.bench.writes;
 
+import dev.rafthttp.bench.link.DelayedPorts;
 import dev.rafthttp.bench.measure.ProcessCpu;
-import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.LibraryMember;
 import java.io.BufferedReader;
-import java.io.Closeable;
 import java.io.InputStreamReader;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.ObjLongConsumer;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs three members and their clients in one process. Each line on standard input triggers a measurement, which is
- * printed as a {@link Sample}.
- *
- * <p>The store class must have a constructor that accepts a directory and the member ports. It must implement {@code
- * ObjLongConsumer<byte[]>} and block until the write is applied. The write's number selects its key or group. The
- * system properties {@code bench.groups} and {@code bench.snapshotInterval} contain the rest of the {@link Workload}.
+ * Runs three {@linkplain LibraryMember members} and their clients in one process. Each line on standard input has a
+ * duration in seconds and a {@link Load}, and triggers a measurement, which is printed as a {@link Sample}.
  */
 public final class LibraryProcess {
     private static final int MEMBERS = 3;
     private static final long ELECTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    private LibraryProcess() {}
+    private final List<LibraryMember> members;
+    private final int groups;
+    private final byte[] value;
+
+    LibraryProcess(List<LibraryMember> members, int groups, int size) {
+        this.members = members;
+        this.groups = groups;
+        this.value = new byte[size];
+    }
 
     /**
      * Runs a store and its clients until standard input is closed.
      *
-     * @param args the store class name, the log directory, and the value size in bytes
+     * @param args the member's class name, the log directory, the number of groups, the value size in bytes, and
+     *     whether proxies connect the members
      */
     public static void main(String[] args) {
-        try {
-            run(args);
+        try (DelayedPorts ports = new DelayedPorts(MEMBERS, Boolean.parseBoolean(args[4]))) {
+            run(args, ports);
         } catch (Exception e) {
             e.printStackTrace();
             System.exit(1);
@@ -48,54 +55,76 @@ public final class LibraryProcess {
         System.exit(0);
     }
 
-    private static void run(String[] args) throws Exception {
-        List<Integer> ports =
-                Stream.generate(FreeUrls::next).limit(MEMBERS).map(URI::getPort).toList();
-        Object store =
-                Class.forName(args[0]).getConstructor(Path.class, List.class).newInstance(Path.of(args[1]), ports);
-        @SuppressWarnings("unchecked")
-        ObjLongConsumer<byte[]> puts = (ObjLongConsumer<byte[]>) store;
-        byte[] value = new byte[Integer.parseInt(args[2])];
-        for (int group = 0; group < Integer.getInteger("bench.groups"); group++) {
-            write(puts, group, value);
+    private static void run(String[] args, DelayedPorts ports) throws Exception {
+        int groups = Integer.parseInt(args[2]);
+        List<LibraryMember> members = new ArrayList<>();
+        for (int i = 0; i < MEMBERS; i++) {
+            Path directory = Files.createDirectories(Path.of(args[1], "member-" + i));
+            var setup = new LibraryMember.Setup(directory, true, i, ports.dialPorts(), ports.listenPort(i), groups);
+            members.add(LibraryMember.start(args[0], setup));
+        }
+        LibraryProcess clients = new LibraryProcess(members, groups, Integer.parseInt(args[3]));
+        for (int group = 0; group < groups; group++) {
+            clients.call(Load.writers(1), group);
         }
         System.out.println(Sample.LINE);
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.US_ASCII));
         for (@Nullable String line = input.readLine(); line != null; line = input.readLine()) {
-            String[] numbers = line.split(" ", -1);
-            Sample sample = measure(puts, value, Integer.parseInt(numbers[0]), Integer.parseInt(numbers[1]));
-            System.out.println(sample.toLine());
+            String[] parts = line.split(" ", 2);
+            Load load = Load.parse(parts[1]);
+            ports.setRoundTrip(Duration.ofMillis(load.roundTripMillis()));
+            System.out.println(clients.measure(load, Integer.parseInt(parts[0])).toLine());
         }
-        ((Closeable) store).close();
+        for (LibraryMember member : members) {
+            member.close();
+        }
     }
 
-    static Sample measure(ObjLongConsumer<byte[]> puts, byte[] value, int writers, int seconds)
-            throws InterruptedException {
-        List<Writer> load = IntStream.range(0, writers)
-                .mapToObj(AtomicLong::new)
-                .<Writer>map(number -> () -> write(puts, number.getAndAdd(writers), value))
-                .toList();
+    Sample measure(Load load, int seconds) throws InterruptedException {
         ProcessCpu cpu = new ProcessCpu();
         long cpuBefore = cpu.nanos();
-        return TimedWrites.run(load, seconds).sample(cpu.nanos() - cpuBefore);
+        TimedWrites requests = load.kind() == Load.Kind.FIXED_RATE
+                ? FixedRate.run(number -> start(load, number), load.count(), seconds)
+                : TimedWrites.run(clients(load), seconds);
+        Figure rate = load.kind() == Load.Kind.READERS ? Figure.READS : Figure.WRITES;
+        return requests.sample(rate, cpu.nanos() - cpuBefore);
+    }
+
+    private List<Writer> clients(Load load) {
+        return IntStream.range(0, load.count())
+                .mapToObj(AtomicLong::new)
+                .<Writer>map(number -> () -> call(load, number.getAndAdd(load.count())))
+                .toList();
     }
 
     /**
-     * Writes a value, retrying while there is no leader. The measured latency therefore includes any time spent waiting
+     * Makes a request, retrying while there is no leader. The measured latency therefore includes any time spent waiting
      * for an election.
      */
-    private static void write(ObjLongConsumer<byte[]> puts, long number, byte[] value) {
+    private void call(Load load, long number) {
         long end = System.nanoTime() + ELECTION_TIMEOUT_NANOS;
         while (true) {
             try {
-                puts.accept(value, number);
+                start(load, number).join();
                 return;
-            } catch (RuntimeException e) {
+            } catch (CompletionException e) {
                 if (System.nanoTime() - end > 0) {
                     throw e;
                 }
                 LockSupport.parkNanos(RETRY_NANOS);
             }
         }
+    }
+
+    /** Starts a request. Its number selects the group. */
+    private CompletableFuture<?> start(Load load, long number) {
+        int group = (int) (number % groups);
+        for (int i = 0; i < members.size(); i++) {
+            if (members.get(i).leaderTerm(group) > 0) {
+                LibraryMember member = members.get(load.isAtFollower() ? (i + 1) % members.size() : i);
+                return load.kind() == Load.Kind.READERS ? member.read(group) : member.write(group, value);
+            }
+        }
+        return CompletableFuture.failedFuture(new IllegalStateException("group " + group + " has no leader"));
     }
 }

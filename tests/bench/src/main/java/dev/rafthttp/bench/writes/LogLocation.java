@@ -19,7 +19,7 @@ public enum LogLocation {
         this.directory = directory;
     }
 
-    Path directory() {
+    public Path directory() {
         return directory;
     }
 

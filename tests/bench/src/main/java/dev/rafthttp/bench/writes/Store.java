@@ -8,12 +8,8 @@ interface Store extends AutoCloseable {
     /** Returns the cost of starting the store and electing a leader. */
     Sample startup();
 
-    /**
-     * Writes to the leader for the given duration.
-     *
-     * @param writers the number of concurrent clients
-     */
-    Sample measure(int writers, int seconds) throws IOException, InterruptedException;
+    /** Applies a load that the store's kind {@linkplain StoreKind#supports supports} for the given duration. */
+    Sample measure(Load load, int seconds) throws IOException, InterruptedException;
 
     @Override
     void close();

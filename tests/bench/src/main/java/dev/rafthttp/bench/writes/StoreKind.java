@@ -1,6 +1,7 @@
 package dev.rafthttp.bench.writes;
 
-import dev.rafthttp.bench.library.MicroRaftGroupsStore;
+import dev.rafthttp.bench.library.GroupsMember;
+import dev.rafthttp.bench.library.LibraryJvm;
 import dev.rafthttp.bench.library.MicroRaftOverGrpc;
 import dev.rafthttp.bench.library.MicroRaftOverRafthttp;
 import java.io.IOException;
@@ -57,6 +58,15 @@ public enum StoreKind {
         return this == MICRORAFT_GROUPS || this == SOFAJRAFT;
     }
 
+    /** Returns whether the store can run a load. SOFAJRaft does not forward writes. */
+    public boolean supports(Load load) {
+        return switch (this) {
+            case MICRORAFT_GROUPS -> true;
+            case SOFAJRAFT -> !load.isAtFollower() || load.kind() == Load.Kind.READERS;
+            default -> load.equals(Load.writers(load.count()));
+        };
+    }
+
     /** Builds the program of a Go store. */
     public void build() {
         GoStore.build(this);
@@ -69,10 +79,10 @@ public enum StoreKind {
      */
     Store open(LogLocation log, Workload workload, @Nullable Path launcher) throws IOException {
         return switch (this) {
-            case MICRORAFT -> LibraryStore.of(MicroRaftOverRafthttp.class, log, workload);
-            case MICRORAFT_GRPC -> LibraryStore.of(MicroRaftOverGrpc.class, log, workload);
-            case MICRORAFT_GROUPS -> LibraryStore.of(MicroRaftGroupsStore.class, log, workload);
-            case SOFAJRAFT -> LibraryStore.sofaJRaft(log, workload);
+            case MICRORAFT -> new LibraryStore(LibraryJvm.of(MicroRaftOverRafthttp.class), log, workload);
+            case MICRORAFT_GRPC -> new LibraryStore(LibraryJvm.of(MicroRaftOverGrpc.class), log, workload);
+            case MICRORAFT_GROUPS -> new LibraryStore(LibraryJvm.of(GroupsMember.class), log, workload);
+            case SOFAJRAFT -> new LibraryStore(LibraryJvm.sofaJRaft(), log, workload);
             default -> new GoStore(this, log, workload.size(), launcher, null);
         };
     }

@@ -15,7 +15,7 @@ import org.HdrHistogram.Histogram;
  * @param nanos the duration of the load
  */
 record TimedWrites(Histogram latencies, long failed, long nanos) {
-    private static final int DIGITS = 3;
+    static final int DIGITS = 3;
 
     /**
      * Writes for the given duration. Each client writes at least once.
@@ -53,10 +53,13 @@ record TimedWrites(Histogram latencies, long failed, long nanos) {
         return total / latencies.getTotalCount();
     }
 
-    /** @param cpuNanos the CPU time that the store's processes used during the load */
-    Sample sample(long cpuNanos) {
+    /**
+     * @param rate the figure for the requests per second
+     * @param cpuNanos the CPU time that the store's processes used during the load
+     */
+    Sample sample(Figure rate, long cpuNanos) {
         return new Sample(Map.of(), failed)
-                .with(Figure.WRITES, latencies.getTotalCount() / (nanos / 1e9))
+                .with(rate, latencies.getTotalCount() / (nanos / 1e9))
                 .with(Figure.P50, latencies.getValueAtPercentile(50) / 1e6)
                 .with(Figure.P99, latencies.getValueAtPercentile(99) / 1e6)
                 .with(Figure.CPU, perWrite(cpuNanos / 1e3));

@@ -81,7 +81,7 @@ public record WanRuns(int warmUpSeconds, int seconds, int snapshotMib, int round
             TimedWrites.run(writers, kind.hasJvm() ? warmUpSeconds : 1);
             for (int round = 0; round < rounds; round++) {
                 Sample sample = table.measure(kind, () -> store.measure(writers, seconds));
-                table.add(kind, WriteRuns.phase(WRITERS), sample, Figure.WRITES, Figure.P50, Figure.P99);
+                table.add(kind, Load.writers(WRITERS).title(), sample, Figure.WRITES, Figure.P50, Figure.P99);
             }
         }
     }

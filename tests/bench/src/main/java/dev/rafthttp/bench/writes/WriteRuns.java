@@ -1,7 +1,9 @@
 package dev.rafthttp.bench.writes;
 
 import static dev.rafthttp.bench.writes.Figure.CPU;
+import static dev.rafthttp.bench.writes.Figure.P50;
 import static dev.rafthttp.bench.writes.Figure.P99;
+import static dev.rafthttp.bench.writes.Figure.READS;
 import static dev.rafthttp.bench.writes.Figure.RESIDENT;
 import static dev.rafthttp.bench.writes.Figure.SIDECAR_CPU;
 import static dev.rafthttp.bench.writes.Figure.START_SECONDS;
@@ -13,7 +15,6 @@ import dev.rafthttp.bench.measure.Table;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -24,14 +25,14 @@ import org.jspecify.annotations.Nullable;
  * Measures several stores in turn. Every store is first started once per round, to measure its start. Then all keep
  * running, and take turns under load, because the speed of a shared machine varies too much between separate runs.
  *
- * @param writers the client counts to measure
+ * @param loads the loads to measure. The first has the most writers, and every store supports it
  * @param firstSeconds the duration of the cold measurement right after the first election, or 0 to start each store only once
- * @param warmUpSeconds the duration of the JIT warm-up at the highest client count. Other stores get a second
+ * @param warmUpSeconds the duration of the JIT warm-up with the first load. Other stores get a second
  * @param seconds the duration of each warm measurement
  * @param launcher the sidecar launcher, or null if no store uses sidecars
  */
 public record WriteRuns(
-        List<Integer> writers,
+        List<Load> loads,
         Workload workload,
         int firstSeconds,
         int warmUpSeconds,
@@ -40,10 +41,6 @@ public record WriteRuns(
         @Nullable Path launcher) {
 
     private record Start(Sample election, Sample firstWrites) {}
-
-    public WriteRuns {
-        writers = writers.stream().distinct().sorted(Comparator.reverseOrder()).toList();
-    }
 
     /**
      * Runs all measurements.
@@ -64,15 +61,13 @@ public record WriteRuns(
             }
             for (Map.Entry<StoreKind, Store> each : running.entrySet()) {
                 if (warmUpSeconds > 0) {
-                    each.getValue().measure(writers.get(0), each.getKey().hasJvm() ? warmUpSeconds : 1);
+                    warmUp(each.getKey(), each.getValue());
                 }
             }
             for (int round = 0; round < rounds; round++) {
-                for (int number : writers) {
+                for (Load load : loads) {
                     for (Map.Entry<StoreKind, Store> each : running.entrySet()) {
-                        Sample sample = table.measure(
-                                each.getKey(), () -> each.getValue().measure(number, seconds));
-                        table.add(each.getKey(), phase(number), sample, figures(number));
+                        measure(each.getKey(), each.getValue(), load, table);
                     }
                 }
             }
@@ -82,16 +77,38 @@ public record WriteRuns(
         return table.finish();
     }
 
+    /** Runs the first load, and then each other path through the store for a fifth of that time. All have no delay. */
+    private void warmUp(StoreKind kind, Store store) throws IOException, InterruptedException {
+        int clients = loads.get(0).count();
+        store.measure(Load.writers(clients), kind.hasJvm() ? warmUpSeconds : 1);
+        List<Load> others = loads.stream()
+                .filter(load -> kind.supports(load) && load.kind() != Load.Kind.FIXED_RATE)
+                .map(load -> new Load(load.kind(), clients, 0, load.isAtFollower()))
+                .filter(load -> !load.equals(Load.writers(clients)))
+                .distinct()
+                .toList();
+        for (Load load : others) {
+            store.measure(load, Math.max(1, warmUpSeconds / 5));
+        }
+    }
+
+    private void measure(StoreKind kind, Store store, Load load, WriteTable table)
+            throws IOException, InterruptedException {
+        if (kind.supports(load)) {
+            table.add(kind, load.title(), table.measure(kind, () -> store.measure(load, seconds)), figures(load));
+        }
+    }
+
     private void measureStarts(List<StoreKind> kinds, LogLocation log, Map<StoreKind, Store> running, WriteTable table)
             throws IOException, InterruptedException {
         for (int round = 0; round < rounds; round++) {
             for (StoreKind kind : kinds) {
                 Start start = table.measure(kind, () -> {
                     Store store = restart(kind, log, running);
-                    return new Start(store.startup(), store.measure(writers.get(0), firstSeconds));
+                    return new Start(store.startup(), store.measure(loads.get(0), firstSeconds));
                 });
                 table.add(kind, "Start", start.election(), START_SECONDS);
-                table.add(kind, phase(writers.get(0)) + ", cold", start.firstWrites(), WRITES);
+                table.add(kind, loads.get(0).title() + ", cold", start.firstWrites(), WRITES);
             }
         }
     }
@@ -103,16 +120,17 @@ public record WriteRuns(
         return store;
     }
 
-    private Figure[] figures(int number) {
-        if (number == writers.get(0)) {
+    private Figure[] figures(Load load) {
+        if (load.kind() == Load.Kind.FIXED_RATE) {
+            return new Figure[] {P50, P99};
+        }
+        if (!load.equals(Load.writers(load.count()))) {
+            return new Figure[] {WRITES, READS, P50};
+        }
+        if (load.equals(loads.get(0))) {
             return new Figure[] {WRITES, P99, CPU, SIDECAR_CPU, RESIDENT};
         }
         // One wake-up can serve several concurrent writes.
-        return number == 1 ? new Figure[] {WRITES, P99, WAKE_UPS} : new Figure[] {WRITES, P99};
-    }
-
-    /** Returns the {@link WriteTable} row label for the given number of clients, such as "64 writers". */
-    static String phase(int writers) {
-        return writers + (writers == 1 ? " writer" : " writers");
+        return load.count() == 1 ? new Figure[] {WRITES, P99, WAKE_UPS} : new Figure[] {WRITES, P99};
     }
 }

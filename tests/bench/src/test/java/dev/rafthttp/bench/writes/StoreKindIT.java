@@ -27,7 +27,8 @@ class StoreKindIT {
                 LogLocation.DISK,
                 Workload.small(kind.hasGroups() ? 2 : 1),
                 Checkout.resolve("apps/dist/target/rafthttp/bin/rafthttp"))) {
-            assertThat(store.measure(1, 1).figures().get(Figure.WRITES)).isPositive();
+            assertThat(store.measure(Load.writers(1), 1).figures().get(Figure.WRITES))
+                    .isPositive();
             assertThat(TlsPorts.count()).isEqualTo(tlsPorts);
         }
     }
