@@ -39,7 +39,11 @@ final class VerifiedDatabase implements AutoCloseable {
             }
         } catch (RocksDBException e) {
             release(opened);
-            throw damaged(e);
+            String cause = Database.describe(e);
+            if (repaired != null) {
+                cause = cause.replace(repaired.path().toString(), path.toString());
+            }
+            throw damaged(cause, e);
         } catch (Throwable e) {
             release(opened);
             throw e;
@@ -50,12 +54,12 @@ final class VerifiedDatabase implements AutoCloseable {
         try {
             return new Manifest(path);
         } catch (IOException e) {
-            throw damaged(e);
+            throw damaged(Database.describe(e), e);
         }
     }
 
-    private static IOException damaged(Exception cause) {
-        return new IOException("it is damaged or unreadable: " + Database.describe(cause), cause);
+    private static IOException damaged(String description, Exception cause) {
+        return new IOException("it is damaged or unreadable: " + description, cause);
     }
 
     private Path withIntactManifest(Path path) throws IOException {

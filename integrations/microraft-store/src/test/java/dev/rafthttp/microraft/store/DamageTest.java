@@ -63,7 +63,7 @@ class DamageTest {
                 of("a bit of a table", DAMAGED, path -> flipBit(Directories.last(path, TABLE))),
                 of("a table cut", DAMAGED, path -> cutEnd(Directories.last(path, TABLE), 100)),
                 of("a table deleted", DAMAGED, path -> Files.delete(Directories.last(path, TABLE))),
-                of("a bit of the manifest", LOST, path -> flipBit(Directories.last(path, "MANIFEST.*"))),
+                of("a bit of the manifest", DAMAGED, path -> flipBit(Directories.last(path, "MANIFEST.*"))),
                 of("the manifest's last record zeroed after its sync", LOST, path -> {
                     Path manifest = Directories.last(path, "MANIFEST.*");
                     Directories.overwrite(manifest, Files.size(manifest) - 30, new byte[30]);
