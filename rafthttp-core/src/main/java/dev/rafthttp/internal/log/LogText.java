@@ -43,6 +43,12 @@ public final class LogText {
                 : '"' + line.substring(0, QUOTED_CHARACTERS) + "\"…";
     }
 
+    /** Names a character that may be invisible: {@code U+00A0 NO-BREAK SPACE}. */
+    public static String character(int codePoint) {
+        String name = Character.getName(codePoint);
+        return String.format(Locale.ROOT, "U+%04X", codePoint) + (name == null ? "" : " " + name);
+    }
+
     /**
      * Returns the name of a message's type, or its number if the type is unknown. Proto2 stores such a value among the
      * unknown fields, and {@code getType()} then returns MsgHup.

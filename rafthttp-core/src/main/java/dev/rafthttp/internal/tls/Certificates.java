@@ -76,11 +76,11 @@ final class Certificates {
         return certificates;
     }
 
-    private static X509Certificate parse(PemFile.Block block) throws InvalidPemException {
+    static X509Certificate parse(PemFile.Block block) throws InvalidPemException {
         try {
             CertificateFactory x509 = CertificateFactory.getInstance("X.509");
             return (X509Certificate) x509.generateCertificate(new ByteArrayInputStream(block.bytes()));
-        } catch (CertificateException e) {
+        } catch (CertificateException | RuntimeException e) {
             throw new InvalidPemException("contains a malformed certificate: " + e.getMessage(), e);
         }
     }

@@ -67,7 +67,7 @@ final class TlsLoader {
         return parts().flatMap(part -> part.latest.errors.stream()).toList();
     }
 
-    /** Returns the damaged certificates that were skipped in the files in use. */
+    /** Returns the damaged parts that were skipped in the files in use. */
     List<TlsValidationError> skipped() {
         return parts().flatMap(part -> part.inUse.skipped.values().stream()).toList();
     }
@@ -150,12 +150,14 @@ final class TlsLoader {
 
         private final Map<Path, Long> checksums = new HashMap<>();
         private final List<TlsValidationError> errors = new ArrayList<>();
-        private final Map<PemFile.Block, TlsValidationError> skipped = new LinkedHashMap<>();
+
+        /** Keyed by the skipped text. */
+        private final Map<String, TlsValidationError> skipped = new LinkedHashMap<>();
 
         Optional<Credential> credential(TlsFile certFile, Path certPath, TlsFile keyFile, Path keyPath) {
             List<X509Certificate> chain = certificates(certFile, certPath).orElse(List.of());
             return read(keyFile, keyPath, content -> {
-                PemFile pem = PemFile.parse(content);
+                PemFile pem = pem(keyFile, keyPath, content);
                 return chain.isEmpty()
                         ? null
                         : new Credential(
@@ -170,8 +172,15 @@ final class TlsLoader {
                     file,
                     path,
                     content -> Certificates.read(
-                            PemFile.parse(content),
-                            (block, problem) -> skipped.put(block, new TlsValidationError(file, path, problem))));
+                            pem(file, path, content),
+                            (block, problem) ->
+                                    skipped.put(block.text(), new TlsValidationError(file, path, problem))));
+        }
+
+        private PemFile pem(TlsFile file, Path path, byte[] content) throws InvalidPemException {
+            PemFile pem = PemFile.parse(content);
+            pem.damage().forEach(each -> skipped.put(each.text(), new TlsValidationError(file, path, each.problem())));
+            return pem;
         }
 
         <T> Optional<T> read(TlsFile file, Path path, Format<T> format) {
@@ -188,6 +197,9 @@ final class TlsLoader {
                 errors.add(new TlsValidationError(file, path, "cannot be read: " + Failures.brief(e)));
             } catch (InvalidPemException e) {
                 errors.add(new TlsValidationError(file, path, e.problem()));
+            } catch (StackOverflowError e) {
+                // The JDK's parsers recurse for each level, and have no limit.
+                errors.add(new TlsValidationError(file, path, "contains DER that is nested too deeply"));
             } finally {
                 // If a combined file changes between its two reads, the first checksum triggers another reload.
                 checksums.putIfAbsent(path, checksum);

@@ -77,11 +77,30 @@ public final class TlsReloader {
         this.loader = new TlsLoader(tls);
         this.material = loader.material();
         this.health = new CertificateHealth(tls, usage, material);
+        logSkipped(loader);
+    }
+
+    /**
+     * Returns the status that a reloader would begin with, and logs what it would. Blocks.
+     *
+     * @throws TlsFileException if any file is invalid
+     */
+    public static TlsStatus inspect(PeerTls tls, TlsUsage usage) {
+        try {
+            TlsLoader loader = new TlsLoader(tls);
+            logSkipped(loader);
+            return new CertificateHealth(tls, usage, loader.material()).status(Instant.now(), List.of());
+        } catch (TlsFilesException e) {
+            throw new TlsFileException(e.errors().get(0).path(), e);
+        }
+    }
+
+    private static void logSkipped(TlsLoader loader) {
         List<TlsValidationError> skipped = loader.skipped();
         if (!skipped.isEmpty()) {
             LOG.warn(
-                    "skipped {}; the first: {}",
-                    LogText.count(skipped.size(), "unreadable certificate"),
+                    "skipped {} of the TLS files; the first: {}",
+                    LogText.count(skipped.size(), "unreadable part"),
                     skipped.get(0));
         }
     }

@@ -16,19 +16,24 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
 import java.security.interfaces.RSAPrivateCrtKey;
 import java.security.spec.ECGenParameterSpec;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.RSAPublicKeySpec;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
@@ -263,5 +268,59 @@ class PeerTlsTest {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(
                         "requires client certificate authentication (allowed CNs: [a, b], allowed host names: [])");
+    }
+
+    @Test
+    void shouldReadIndentedFilesAndIndentedCaInBundle() throws Exception {
+        PeerTls tls = files(
+                issued.certificatePem().indent(4),
+                issued.keyPem().indent(4),
+                new TestCa("other").pem() + ca.pem().indent(2));
+
+        assertThat(TlsMaterial.load(tls).handshakeRejectionReason(new X509Certificate[] {issued.certificate()}))
+                .isEmpty();
+    }
+
+    @Test
+    void shouldNameWhatWasFoundWhenCaInBundleIsInAnotherForm() throws Exception {
+        Map<String, byte[]> forms = Map.of(
+                "UTF-16: found the byte 0x00", ca.pem().getBytes(StandardCharsets.UTF_16),
+                "such as DER", ca.certificate().getEncoded(),
+                "U+00A0 NO-BREAK SPACE", ("\u00a0" + ca.pem()).getBytes(StandardCharsets.UTF_8),
+                "without a valid BEGIN line (line", ("> " + ca.pem()).getBytes(StandardCharsets.UTF_8));
+
+        for (Map.Entry<String, byte[]> form : forms.entrySet()) {
+            for (String before : List.of("", new TestCa("other").pem())) {
+                PeerTls tls = files(issued.certificatePem(), issued.keyPem(), before);
+                Files.write(tls.trustedCaFile().orElseThrow(), form.getValue(), StandardOpenOption.APPEND);
+
+                assertThat(TlsErrors.in(tls)).singleElement().asString().contains(form.getKey());
+            }
+        }
+    }
+
+    @Test
+    void shouldReportSkippedBlockWhenItIsDisabledOrHasUnknownLabel() throws Exception {
+        String other = new TestCa("other").pem();
+
+        for (String skipped : List.of("#" + other, other.replace("CERTIFICATE", "PKCS7"))) {
+            TlsLoader loader = new TlsLoader(files(issued.certificatePem(), issued.keyPem(), skipped + ca.pem()));
+
+            assertThat(loader.skipped()).singleElement().asString().contains("ca.pem", "(line ");
+        }
+    }
+
+    @Test
+    void shouldRejectDeeplyNestedDer() throws Exception {
+        byte[] nested = "0\u0080".repeat(100_000).getBytes(StandardCharsets.ISO_8859_1);
+        String pem = "-----BEGIN CERTIFICATE-----\n" + Base64.getEncoder().encodeToString(nested)
+                + "\n-----END CERTIFICATE-----\n";
+        PeerTls tls = files(issued.certificatePem(), issued.keyPem(), pem).toBuilder()
+                .crl(Files.write(directory.resolve("crl.der"), nested))
+                .build();
+
+        assertThat(TlsErrors.in(tls))
+                .extracting(TlsValidationError::problem)
+                .containsExactly("contains DER that is nested too deeply", "contains DER that is nested too deeply");
     }
 }
