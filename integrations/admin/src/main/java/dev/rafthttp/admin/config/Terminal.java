@@ -19,6 +19,14 @@ public final class Terminal {
         return UNPRINTABLE.matcher(text).replaceAll(" ");
     }
 
+    /** Omits the middle of a long text. The end stays, because an error states its cause after the value. */
+    public static String abridged(String text, int maxCharacters) {
+        int half = maxCharacters / 2;
+        return text.length() <= maxCharacters
+                ? text
+                : text.substring(0, half) + "…" + text.substring(text.length() - half);
+    }
+
     /**
      * Replaces each unprintable character with its Unicode escape sequence, so that different texts remain distinct.
      */

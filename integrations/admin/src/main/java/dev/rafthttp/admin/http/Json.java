@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.http;
 
+import dev.rafthttp.internal.protocol.Protocol;
 import com.google.gson.JsonObject;
 import dev.rafthttp.admin.json.Documents;
 import java.util.List;
@@ -85,6 +86,8 @@ public final class Json {
         response.setStatus(HttpStatus.OK_200);
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, type);
         response.getHeaders().put(HttpHeader.CACHE_CONTROL, "no-store");
+        // nginx would otherwise hold the lines until its buffer is full.
+        response.getHeaders().put(Protocol.ACCEL_BUFFERING, "no");
         if (HttpMethod.HEAD.is(request.getMethod())) {
             callback.succeeded();
             return false;

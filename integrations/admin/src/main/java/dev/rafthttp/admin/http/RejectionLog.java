@@ -1,5 +1,7 @@
 package dev.rafthttp.admin.http;
 
+import dev.rafthttp.admin.config.Terminal;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.log.RateLimitedLogger;
 import java.util.Map;
 import java.util.SortedMap;
@@ -67,8 +69,13 @@ public final class RejectionLog {
 
     private void warn(Request request, int status, String error) {
         String path = Request.getPathInContext(request);
-        String shown = path.length() > MAX_PATH_CHARS ? path.substring(0, MAX_PATH_CHARS) + "…" : path;
+        // An application's logger may write control characters as they are.
         warnings.forReason(status + " " + reason(error))
-                .warn("{} {} rejected with status {}: {}", request.getMethod(), shown, status, error);
+                .warn(
+                        "{} {} rejected with status {}: {}",
+                        LogText.shortened(request.getMethod(), MAX_PATH_CHARS),
+                        LogText.shortened(path, MAX_PATH_CHARS),
+                        status,
+                        Terminal.escaped(error));
     }
 }

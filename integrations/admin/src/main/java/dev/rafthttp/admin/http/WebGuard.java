@@ -19,9 +19,10 @@ import org.jspecify.annotations.Nullable;
  * Rejects cross-site requests. Any web page can make a local browser send simple requests to the API, and such requests
  * could remove a member.
  *
- * <p>Browsers identify the requesting page in {@code Origin} or {@code Sec-Fetch-Site}. Old browsers omit these
- * headers, and a DNS rebinding attack makes a request appear same-origin. The {@code Host} header is therefore checked
- * as well: under DNS rebinding, it contains the attacker's host name.
+ * <p>{@code Sec-Fetch-Site} decides if it is present, because only the browser knows the URL in front of a reverse
+ * proxy. Browsers omit it on plain HTTP beyond localhost, where {@code Origin} must match {@code Host} instead. A DNS
+ * rebinding attack makes a request appear same-origin to both checks, so {@code Host} itself is checked as well: it then
+ * contains the attacker's host name.
  */
 final class WebGuard extends Handler.Wrapper {
     private static final String SEC_FETCH_SITE = "Sec-Fetch-Site";
@@ -88,15 +89,19 @@ final class WebGuard extends Handler.Wrapper {
                 && !host.equals(ownHost)
                 && !LOOPBACK.matcher(host).matches()) {
             return "Host \"" + host + "\" is not allowed; use localhost, a loopback address or the " + listenSetting
-                    + " host";
-        }
-        String origin = request.getHeaders().get(HttpHeader.ORIGIN);
-        if (origin != null && (origins.isEmpty() || !lower(origin).equals(origins + lower(authority(request))))) {
-            return "cross-origin requests are not allowed (Origin \"" + origin + "\")";
+                    + " host, or require a token";
         }
         String site = request.getHeaders().get(SEC_FETCH_SITE);
         if (site != null && !OWN_SITES.contains(lower(site)) && !isLinkToDashboard(request)) {
             return "cross-site requests are not allowed (" + SEC_FETCH_SITE + " \"" + site + "\")";
+        }
+        String origin = request.getHeaders().get(HttpHeader.ORIGIN);
+        if (origin != null && origins.isEmpty()) {
+            return "cross-origin requests are not allowed (Origin \"" + origin + "\")";
+        }
+        if (origin != null && site == null && !lower(origin).equals(origins + lower(authority(request)))) {
+            return "cross-origin requests are not allowed (Origin \"" + origin + "\", Host \"" + authority(request)
+                    + "\"); a reverse proxy must pass the browser's Host header, including its port";
         }
         return null;
     }

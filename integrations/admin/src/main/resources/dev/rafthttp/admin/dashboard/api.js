@@ -1,4 +1,5 @@
-// A client for the HTTP API of the process that serves the dashboard.
+// A client for the HTTP API of the process that serves the dashboard. Paths are relative to the page, which a reverse
+// proxy may serve under a prefix.
 
 const TOKEN = "rafthttp-token";
 export const TIMEOUT_MILLIS = 5000;
@@ -69,7 +70,7 @@ export async function fetchJson(path) {
 
 /** Fetches the metrics in the Prometheus text format. */
 export async function metrics() {
-  return (await request("/metrics", {}, AbortSignal.timeout(METRICS_TIMEOUT_MILLIS))).text();
+  return (await request("metrics", {}, AbortSignal.timeout(METRICS_TIMEOUT_MILLIS))).text();
 }
 
 /** Passes arrays of lines from a streaming response to a callback, until the response ends or is aborted. */
@@ -97,7 +98,7 @@ export async function lines(path, headers, signal, onOpen, onData) {
  */
 export async function events(after, signal, onOpen, onData) {
   let event = {};
-  await lines("/v1/events", { "Last-Event-ID": after }, signal, onOpen, (received) => {
+  await lines("v1/events", { "Last-Event-ID": after }, signal, onOpen, (received) => {
     for (const line of received) {
       if (line === "") {
         onData(event.event, JSON.parse(event.data), event.id);

@@ -315,7 +315,7 @@ function live(state, word) {
 let watching;
 
 async function refresh(signal) {
-  const next = await fetchJson("/v1/status");
+  const next = await fetchJson("v1/status");
   signal.throwIfAborted();
   if (next.run !== status?.run) {
     history.clear();

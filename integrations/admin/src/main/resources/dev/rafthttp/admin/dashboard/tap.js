@@ -96,7 +96,7 @@ export function tap(name) {
     seen = 0;
     newest = [];
     setInterruption("");
-    const path = `/v1/tap${type.value ? `?type=${type.value}` : ""}`;
+    const path = `v1/tap${type.value ? `?type=${type.value}` : ""}`;
     while (!signal.aborted) {
       const why = await lines(path, { Accept: "text/plain" }, signal, () => setInterruption(""), onLines).then(
         () => "Disconnected",

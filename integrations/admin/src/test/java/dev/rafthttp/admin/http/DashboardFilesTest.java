@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how the dashboard files are served. Rendering is covered by tests/browser. */
 class DashboardFilesTest {
-    private static final Pattern OWN_FILE = Pattern.compile("(?:src|href)=\"(/dashboard/[^\"]+)\"");
+    private static final Pattern OWN_FILE = Pattern.compile("(?:src|href)=\"(dashboard/[^\"]+)\"");
     private static final Pattern IMPORT = Pattern.compile("from \"\\.(/[^\"]+)\"");
 
     private final URI url = FreeUrls.next();
@@ -73,7 +73,7 @@ class DashboardFilesTest {
             assertThat(dashboard.body()).contains("name=\"token\" content=\"none\"");
             assertThat(paths(OWN_FILE, dashboard.body()))
                     .hasSizeGreaterThan(4)
-                    .allSatisfy(path -> assertThat(request("GET", path).statusCode())
+                    .allSatisfy(path -> assertThat(request("GET", "/" + path).statusCode())
                             .as(path)
                             .isEqualTo(200));
             assertThat(paths(IMPORT, request("GET", "/dashboard/dashboard.js").body()))

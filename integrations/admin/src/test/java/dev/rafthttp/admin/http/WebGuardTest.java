@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.admin.config.TokenFile;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.RawConnection;
 import java.net.URI;
 import java.nio.file.Files;
@@ -152,5 +153,36 @@ class WebGuardTest {
         assertThat(RawConnection.exchange(url, request + " HTTP/1.0\n" + headers + "\n\n"))
                 .startsWith("HTTP/1.1 " + status);
         assertThat(reached).hasValue(0);
+    }
+
+    @Test
+    void shouldLetSecFetchSiteDecideWhenProxyReplacesHost() throws Exception {
+        server.start();
+        String origin = "Origin: https://raft.example";
+
+        assertThat(respond("Host: 127.0.0.1:7", origin, "Sec-Fetch-Site: same-origin"))
+                .startsWith("HTTP/1.1 204 ");
+        assertThat(respond("Host: 127.0.0.1:7", origin))
+                .startsWith("HTTP/1.1 403 ")
+                .contains("must pass the browser", "Host header");
+        assertThat(respond("Host: raft.example", origin, "Sec-Fetch-Site: same-origin"))
+                .startsWith("HTTP/1.1 403 ");
+        assertThat(respond("Host: 127.0.0.1:7", "Origin: http://127.0.0.1:7", "Sec-Fetch-Site: same-site"))
+                .startsWith("HTTP/1.1 403 ");
+    }
+
+    @Test
+    void shouldEscapeControlCharactersInLog() throws Exception {
+        server.start();
+
+        try (LogLines log = LogLines.of(RejectionLog.class)) {
+            respond("Host: localhost", "Origin: http://x\u009b31m");
+
+            assertThat(log.warnings())
+                    .singleElement()
+                    .asString()
+                    .contains("\\u009b31m")
+                    .doesNotContain("\u009b");
+        }
     }
 }
