@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.TlsStatus;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.api.AdminApi;
 import dev.rafthttp.admin.api.Instruments;
@@ -16,8 +17,10 @@ import dev.rafthttp.admin.member.NodeEvents;
 import dev.rafthttp.admin.member.SendFailures;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.admin.state.SnapshotSpace;
+import dev.rafthttp.internal.client.LoopbackCheck;
 import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.http.HttpConnections;
+import dev.rafthttp.internal.http.PlainPortWarning;
 import dev.rafthttp.internal.jetty.FallbackPool;
 import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.net.UrlHost;
@@ -117,10 +120,26 @@ public final class Sidecar implements Service {
                         directories -> directories.openSnapshots(options.snapshotDir(), options.snapshotQuota())));
     }
 
-    /** Throws what the constructor would, but locks and changes nothing. */
-    public static void check(SidecarOptions options, Instruments instruments) {
+    /**
+     * Throws and logs what a start would without a peer, but binds, locks and changes nothing.
+     *
+     * @return the state of the TLS files
+     */
+    public static List<TlsStatus> check(SidecarOptions options, Instruments instruments) {
         SnapshotReceiver none = Directories.dryRun().openSnapshots(options.snapshotDir(), options.snapshotQuota());
-        new Sidecar(options, instruments, new Environment(System::nanoTime, Optional.empty(), any -> none)).kill();
+        Sidecar sidecar =
+                new Sidecar(options, instruments, new Environment(System::nanoTime, Optional.empty(), any -> none));
+        try {
+            SidecarOptions.Self self = options.cluster().self();
+            new PlainPortWarning().check(self.listen());
+            List<URI> peers = options.cluster().peers().stream()
+                    .flatMap(peer -> peer.urls().stream())
+                    .toList();
+            LoopbackCheck.run(self.id(), self.listen(), self.advertised(), peers);
+            return List.of(sidecar.transport.status().tls(), options.api().inspectTls());
+        } finally {
+            sidecar.kill();
+        }
     }
 
     Sidecar(SidecarOptions options, Instruments instruments, Environment environment) {

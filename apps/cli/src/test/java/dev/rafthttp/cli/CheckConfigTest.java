@@ -3,6 +3,8 @@ package dev.rafthttp.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.ClusterIdentity;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.testkit.FreeUrls;
@@ -11,6 +13,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -33,7 +36,11 @@ class CheckConfigTest {
     private static final String TLS_SIDECAR =
             "sidecar --name=a --initial-cluster=a=https://$PEER --snapshot-dir=$DIR/new";
 
-    private final String api = FreeUrls.next().toString();
+    private static final String TLS_RELAY =
+            "relay --initial-cluster=a=https://$PEER --targets=a=https://127.0.0.1:1 --state-dir=$DIR/new";
+    private static final String API_TLS = "--node-cert-file=$DIR/a.pem --node-key-file=$DIR/a.key";
+
+    private String api = FreeUrls.next().toString();
     private String peer = FreeUrls.next().getAuthority();
 
     @TempDir
@@ -88,11 +95,7 @@ class CheckConfigTest {
                 DISCOVERING_RELAY + "--state-dir=$DIR",
             })
     void shouldFailLikeStart(String command) throws IOException {
-        TestCa ca = new TestCa("CA");
-        TestCa.Issued issued = ca.issue("a", "127.0.0.1");
-        Files.writeString(directory.resolve("ca.pem"), ca.pem());
-        Files.writeString(directory.resolve("a.pem"), issued.certificatePem());
-        Files.writeString(directory.resolve("a.key"), issued.keyPem());
+        writeTlsFiles();
         Files.writeString(directory.resolve("cluster.json"), "{");
 
         Result check = run(command + " --check-config");
@@ -119,5 +122,71 @@ class CheckConfigTest {
                     .sorted()
                     .toList();
         }
+    }
+
+    private TestCa writeTlsFiles() throws IOException {
+        TestCa ca = new TestCa("CA");
+        Files.writeString(directory.resolve("ca.pem"), ca.pem());
+        ca.issue("a", "127.0.0.1").write(directory.resolve("a.pem"), directory.resolve("a.key"));
+        return ca;
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                TLS_SIDECAR + MUTUAL_TLS,
+                TLS_RELAY + MUTUAL_TLS,
+                "relay --targets=a=https://127.0.0.1:1 --state-dir=$DIR/new" + MUTUAL_TLS,
+                SIDECAR + API_TLS,
+                DISCOVERING_RELAY + API_TLS
+            })
+    void shouldFailOnlyWhenCertificateHasExpired(String command) throws IOException {
+        TestCa ca = writeTlsFiles();
+        api = command.contains(API_TLS) ? api.replace("http:", "https:") : api;
+        Result valid = run(command + " --check-config");
+        ca.issueExpired("a", "127.0.0.1").write(directory.resolve("a.pem"), directory.resolve("a.key"));
+
+        Result expired = run(command + " --check-config");
+
+        assertThat(valid.status()).as(valid.err()).isZero();
+        assertThat(valid.out()).doesNotContain("Warning");
+        assertThat(expired.status()).isEqualTo(2);
+        assertThat(expired.err()).contains("a.pem expired at");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {TLS_SIDECAR + MUTUAL_TLS + " --check-config", TLS_RELAY + MUTUAL_TLS + " --check-config"})
+    void shouldWarnWhenPeersWithSameSettingsWouldRejectCertificate(String command) throws IOException {
+        TestCa ca = writeTlsFiles();
+        String next = new TestCa("next").pem();
+
+        assertThat(run(command + " --peer-cert-allowed-hostname=raft.example").out())
+                .contains("Warning: ", "none of the allowed peer names");
+        assertThat(run(command + " --peer-cert-allowed-hostname=a;b,127.0.0.1").err())
+                .contains("U+003B SEMICOLON");
+        Files.writeString(directory.resolve("ca.pem"), next);
+        assertThat(run(command).out()).contains("Warning: ", "was not issued by a CA");
+        Files.writeString(directory.resolve("ca.pem"), next + ca.pem());
+        assertThat(run(command).out()).contains("is valid").doesNotContain("Warning");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {SIDECAR, RELAY})
+    void shouldPrintIds(String command) {
+        MemberId member = ClusterIdentity.memberId(List.of(URI.create("http://" + peer)), "etcd-cluster");
+
+        assertThat(run(command + "--check-config").out())
+                .contains("Cluster ID: " + ClusterIdentity.clusterId(List.of(member)), ": " + member);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"snapshot-rate: %s", "snapshot-dir: %s", "? %s", "peer-dialect: [%s]"})
+    void shouldRejectHugeValueBriefly(String line) throws IOException {
+        Files.writeString(directory.resolve("a.yaml"), line.formatted("a/".repeat(120_000)));
+
+        Result result = run(SIDECAR + "--config-file=$DIR/a.yaml --check-config");
+
+        assertThat(result.status()).isEqualTo(2);
+        assertThat(result.err()).hasSizeLessThan(2100);
     }
 }

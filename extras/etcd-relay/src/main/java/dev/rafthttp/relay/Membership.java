@@ -157,6 +157,10 @@ final class Membership {
         // Removals must be in effect before any frontend accepts requests.
         state.changes.removed().forEach(id -> proxies.remove(Removal.byApi(id), true));
         proxies.start(state.members.values());
+        warnOfPlainPorts();
+    }
+
+    void warnOfPlainPorts() {
         all().forEach(member -> plainPorts.check(topology.listens(member)));
     }
 

@@ -2,6 +2,7 @@ package dev.rafthttp.relay;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.TlsStatus;
 import dev.rafthttp.admin.api.AdminApi;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.CannotRunException;
@@ -68,11 +69,19 @@ public final class Relay implements Service {
                 new Directories("the relay for cluster " + options.topology().cluster()));
     }
 
-    /** Throws what creating and starting a relay would, but binds, locks and changes nothing. */
-    public static void check(RelayOptions options, Instruments instruments) {
+    /**
+     * Throws and logs what a start would without a member, but binds, locks and changes nothing.
+     *
+     * @return the state of the peer TLS files
+     */
+    public static List<TlsStatus> check(RelayOptions options, Instruments instruments) {
         try (Relay relay = new Relay(options, instruments, Directories.dryRun())) {
             relay.membership.checkPeerLimit();
             relay.proxies.prepare(relay.membership.all());
+            relay.membership.warnOfPlainPorts();
+            return relay.proxies.all().stream()
+                    .map(proxy -> proxy.status().tls())
+                    .toList();
         }
     }
 

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * <p>The check receives the addresses of each dial, so it also covers peers that are added, moved or resolved later.
  * Thread-safe.
  */
-final class LoopbackCheck implements Consumer<List<InetSocketAddress>> {
+public final class LoopbackCheck implements Consumer<List<InetSocketAddress>> {
     private static final Logger LOG = LoggerFactory.getLogger(LoopbackCheck.class);
 
     /** A proxy that forwards to a loopback address is on this host, so it accepts a connection quickly. */
@@ -43,6 +43,16 @@ final class LoopbackCheck implements Consumer<List<InetSocketAddress>> {
         this.listen = listen;
         this.advertised = advertised;
         this.executor = executor;
+    }
+
+    /** Runs the check for peers that have not been dialed, and contacts none of them. Blocks to resolve their hosts. */
+    public static void run(MemberId member, List<URI> listen, List<URI> advertised, List<URI> peers) {
+        LoopbackCheck check = new LoopbackCheck(member, listen, advertised, Runnable::run);
+        peers.stream()
+                .map(UrlHost::of)
+                .map(host -> new InetSocketAddress(host.name(), host.port()))
+                .filter(address -> !address.isUnresolved())
+                .forEach(address -> check.accept(List.of(address)));
     }
 
     @Override

@@ -2,11 +2,16 @@ package dev.rafthttp.cli.options;
 
 import dev.rafthttp.ClusterIdentity;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.log.LogText;
 import java.net.URI;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.slf4j.LoggerFactory;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 
 /** Cluster membership options, compatible with etcd's. */
@@ -24,8 +29,27 @@ public class ClusterOptions {
             names = "--initial-cluster-token",
             paramLabel = "TOKEN",
             defaultValue = "etcd-cluster",
+            converter = Token.class,
             description = "Cluster token, used with the peer URLs to derive the member and cluster IDs.")
     private String token = "";
+
+    /** Warns of a character that the operator cannot see. It is no error, because a cluster's token cannot change. */
+    static final class Token implements ITypeConverter<String> {
+        private static final Pattern UNSEEN = Pattern.compile(ConfigFile.INVISIBLE + "|\\p{Cc}|^ | $");
+
+        @Override
+        public String convert(String token) {
+            Matcher unseen = UNSEEN.matcher(token);
+            if (unseen.find()) {
+                LoggerFactory.getLogger(ClusterOptions.class)
+                        .warn(
+                                "--initial-cluster-token contains {}, which changes the member and cluster IDs;"
+                                        + " delete it, unless every member has it",
+                                LogText.character(token.codePointAt(unseen.start())));
+            }
+            return token;
+        }
+    }
 
     /** Returns the member IDs by name, derived with etcd's algorithm. */
     public final Map<String, MemberId> derivedIds() {

@@ -40,6 +40,9 @@ public final class Commands {
     /** The environment variable in which a checkout's launcher lists its own commands, separated by commas. */
     static final String LAUNCHER_COMMANDS = "RAFTHTTP_LAUNCHER_COMMANDS";
 
+    /** Enough for the errors of all TLS files. Only an error that quotes a huge value is longer. */
+    private static final int MAX_ERROR_CHARACTERS = 2000;
+
     private Commands() {}
 
     /**
@@ -57,7 +60,7 @@ public final class Commands {
             return execute(
                     root, commands, words, environment, out, warning -> err.println(prefix + "warning: " + warning));
         } catch (UnmatchedArgumentException e) {
-            err.println(prefix + Terminal.oneLine(PeerUrls.redact(describeUnmatched(e))));
+            err.println(prefix + line(PeerUrls.redact(describeUnmatched(e))));
             List<String> similar = similarNames(e, environment);
             if (!similar.isEmpty()) {
                 err.println("Did you mean: " + String.join(" or ", similar) + "?");
@@ -65,18 +68,22 @@ public final class Commands {
             err.println("Run '" + command.getCommandSpec().qualifiedName() + " --help' for usage.");
             return CommandLine.ExitCode.USAGE;
         } catch (ParameterException e) {
-            err.println(prefix + Terminal.oneLine(describe(e)));
+            err.println(prefix + line(describe(e)));
             return CommandLine.ExitCode.USAGE;
         } catch (OptionException e) {
-            err.println(prefix + Terminal.oneLine(String.valueOf(e.getMessage())));
+            err.println(prefix + line(String.valueOf(e.getMessage())));
             return CommandLine.ExitCode.USAGE;
         } catch (CannotRunException e) {
-            err.println(prefix + Terminal.oneLine(String.valueOf(e.getMessage())));
+            err.println(prefix + line(String.valueOf(e.getMessage())));
             return CommandLine.ExitCode.SOFTWARE;
         } catch (Exception e) {
-            err.println(prefix + "command failed: " + Terminal.oneLine(causes(e)));
+            err.println(prefix + "command failed: " + line(causes(e)));
             return CommandLine.ExitCode.SOFTWARE;
         }
+    }
+
+    private static String line(String error) {
+        return Terminal.abridged(Terminal.oneLine(error), MAX_ERROR_CHARACTERS);
     }
 
     private static int execute(
@@ -209,7 +216,8 @@ public final class Commands {
     private static boolean isSimilar(String typed, String name) {
         return name.startsWith(typed)
                 || (name + "-").contains("-" + typed + "-")
-                || !Collections.disjoint(withoutAtMostOneLetter(typed), withoutAtMostOneLetter(name));
+                || (typed.length() <= name.length() + 1
+                        && !Collections.disjoint(withoutAtMostOneLetter(typed), withoutAtMostOneLetter(name)));
     }
 
     private static List<String> withoutAtMostOneLetter(String word) {

@@ -11,14 +11,19 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
+import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.events.Event;
 import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.ScalarNode;
@@ -33,8 +38,16 @@ import org.yaml.snakeyaml.reader.ReaderException;
 final class ConfigFile {
     static final String OPTION = "--config-file";
 
-    /** Leaves room for 256 peers, and keeps the parser's nodes within a heap of 64 MiB. */
+    /** Leaves room for 256 peers. */
     private static final int MAX_BYTES = 256 << 10;
+
+    /** Leaves room for 256 peers, each with several URLs. A node needs hundreds of bytes, but can be written in two. */
+    private static final int MAX_EVENTS = 10_000;
+
+    /** Looks like a space or like nothing, but is neither to YAML, and changes the IDs if it is in the cluster token. */
+    static final Pattern INVISIBLE = Pattern.compile("[\\p{Z}\\p{Cf}\\x85&&[^ ]]");
+
+    private static final Pattern COMMENT = Pattern.compile("(?:^|[ \\t])#.*", Pattern.DOTALL);
 
     private static final String SAVE_AS_UTF_8 = "; save the file as UTF-8";
 
@@ -75,9 +88,11 @@ final class ConfigFile {
     /** @throws OptionException if the content is not a YAML map of values and lists */
     static ConfigFile parse(String name, byte[] utf8) {
         String text = decode(name, utf8);
+        checkCharacters(name, text);
         ConfigFile file = new ConfigFile(name);
         Node content;
         try {
+            checkSize(text);
             content = new Yaml().compose(new StringReader(text));
         } catch (MarkedYAMLException e) {
             // Avoid e.getMessage(): it quotes the line, which may contain a secret.
@@ -96,6 +111,32 @@ final class ConfigFile {
             throw file.error(content, "expected \"option: value\"");
         }
         return file;
+    }
+
+    private static void checkCharacters(String name, String text) {
+        Iterator<String> lines = text.replaceFirst("^\uFEFF", "").lines().iterator();
+        for (int line = 1; lines.hasNext(); line++) {
+            Matcher invisible = INVISIBLE.matcher(COMMENT.matcher(lines.next()).replaceFirst(""));
+            if (invisible.find()) {
+                throw OptionException.because(
+                        OPTION,
+                        name,
+                        "line " + line + ": found "
+                                + LogText.character(invisible.group().codePointAt(0))
+                                + "; replace it with a space, delete it, or write it as an escape in double quotes");
+            }
+        }
+    }
+
+    /** Counts the parser's events, which need no memory, before they become nodes. */
+    private static void checkSize(String text) {
+        Iterator<Event> events = new Yaml().parse(new StringReader(text)).iterator();
+        for (int count = 0; events.hasNext(); count++) {
+            events.next();
+            if (count == MAX_EVENTS) {
+                throw new YAMLException("more than " + MAX_EVENTS + " keys, values and collections");
+            }
+        }
     }
 
     private static String decode(String name, byte[] utf8) {

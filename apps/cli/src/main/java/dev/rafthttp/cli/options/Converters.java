@@ -34,6 +34,12 @@ import picocli.CommandLine.ITypeConverter;
  * and {@link Commands} prepends the option name and value.
  */
 public final class Converters {
+    /** Splits a list and strips its items. The lookbehind keeps a long run of spaces from taking quadratic time. */
+    public static final String COMMA = "(?:(?<!\\s)\\s++)?,\\s*+";
+
+    /** Linux's PATH_MAX. Checking each parent of a much longer path takes quadratic time. */
+    private static final int MAX_PATH_CHARACTERS = 4096;
+
     private static final String CLUSTER_ID = "1 to 16 hexadecimal digits, such as 8e9e05c52164694d";
     private static final String MEMBER_ID = CLUSTER_ID + "; a member ID cannot be 0";
 
@@ -69,6 +75,10 @@ public final class Converters {
     static Path path(String text) {
         if (text.isEmpty()) {
             throw new IllegalArgumentException("the path is empty; specify one, or omit the option");
+        }
+        if (text.length() > MAX_PATH_CHARACTERS) {
+            throw new IllegalArgumentException(
+                    "the path has " + text.length() + " characters (limit " + MAX_PATH_CHARACTERS + ")");
         }
         try {
             return Path.of(text);

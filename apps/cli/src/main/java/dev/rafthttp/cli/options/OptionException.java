@@ -1,11 +1,14 @@
 package dev.rafthttp.cli.options;
 
+import dev.rafthttp.admin.config.Terminal;
 import dev.rafthttp.internal.net.PeerUrls;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Thrown when an option is invalid or missing. The command prints the message and exits with status 2. */
 public final class OptionException extends RuntimeException {
+    private static final int MAX_VALUE_CHARACTERS = 300;
+
     OptionException(String message) {
         super(message);
     }
@@ -17,7 +20,8 @@ public final class OptionException extends RuntimeException {
 
     /** Returns an exception for a value that is invalid for the given reason. */
     public static OptionException because(String option, Object value, @Nullable String reason) {
-        return new OptionException(option + " \"" + PeerUrls.redact(value.toString()) + "\": " + reason);
+        String shown = Terminal.abridged(PeerUrls.redact(value.toString()), MAX_VALUE_CHARACTERS);
+        return new OptionException(option + " \"" + shown + "\": " + reason);
     }
 
     /** Prefixes a library validation error with the option name. The error already includes the value. */

@@ -4,6 +4,7 @@ import static dev.rafthttp.cli.options.OptionException.excludes;
 import static dev.rafthttp.cli.options.OptionException.requires;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.log.LogText;
 import dev.rafthttp.internal.tls.TlsFileException;
 import dev.rafthttp.tls.AllowedPeers;
 import dev.rafthttp.tls.MemberBinding;
@@ -17,6 +18,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Option;
@@ -36,6 +39,7 @@ public final class PeerTlsOptions {
     private static final String ALLOWED_HOSTNAME = "--peer-cert-allowed-hostname";
     private static final String MEMBER_NAME = "--peer-cert-member-name";
     private static final String CRL_FILE = "--peer-crl-file";
+    private static final Pattern NOT_IN_HOSTNAME = Pattern.compile("[;|\\s\\p{Z}\\p{Cf}]");
 
     @Option(names = CERT_FILE, paramLabel = "FILE", description = "Path to this member's TLS certificate (PEM).")
     private @Nullable Path certFile;
@@ -84,21 +88,21 @@ public final class PeerTlsOptions {
     @Option(
             names = ALLOWED_CN,
             paramLabel = "CN,...",
-            split = "\\s*,\\s*",
+            split = Converters.COMMA,
             description = "Allowed common names for peer certificates. Default: any.")
     private @Nullable List<String> allowedCns;
 
     @Option(
             names = ALLOWED_HOSTNAME,
             paramLabel = "HOST,...",
-            split = "\\s*,\\s*",
+            split = Converters.COMMA,
             description = "Allowed hostnames or IP addresses, matched against peer certificate SANs. Default: any.")
     private @Nullable List<String> allowedHostnames;
 
     @Option(
             names = MEMBER_NAME,
             paramLabel = "TEMPLATE,...",
-            split = "\\s*,\\s*",
+            split = Converters.COMMA,
             description = "Templates for the expected name in a member's certificate: a hostname, URI or CN=NAME."
                     + " Each template must include"
                     + " {name}, {id} or {host}. Use 'any' to disable this check. Default: {host}.")
@@ -259,6 +263,7 @@ public final class PeerTlsOptions {
         if (allowedCns != null) {
             builder.allowedPeers(from(ALLOWED_CN, allowedCns, cns -> new AllowedPeers(cns, List.of())));
         } else if (allowedHostnames != null) {
+            allowedHostnames.forEach(PeerTlsOptions::checkHostname);
             builder.allowedPeers(from(ALLOWED_HOSTNAME, allowedHostnames, hosts -> new AllowedPeers(List.of(), hosts)));
         }
         if (memberNames != null) {
@@ -266,6 +271,18 @@ public final class PeerTlsOptions {
                     memberNames.equals(List.of("any"))
                             ? MemberBinding.NONE
                             : from(MEMBER_NAME, memberNames, templates -> MemberBinding.byName(templates, names)));
+        }
+    }
+
+    /** Rejects a list with another separator, which would be one name that matches no certificate. */
+    private static void checkHostname(String name) {
+        Matcher separator = NOT_IN_HOSTNAME.matcher(name);
+        if (separator.find()) {
+            throw OptionException.because(
+                    ALLOWED_HOSTNAME,
+                    name,
+                    "a host name cannot contain " + LogText.character(name.codePointAt(separator.start()))
+                            + "; separate the names with commas");
         }
     }
 

@@ -1,13 +1,19 @@
 package dev.rafthttp.cli.options;
 
+import dev.rafthttp.MemberId;
+import dev.rafthttp.TlsStatus;
 import dev.rafthttp.admin.config.Service;
+import dev.rafthttp.admin.config.Terminal;
 import dev.rafthttp.admin.config.Version;
+import dev.rafthttp.admin.diagnosis.Diagnosis;
+import dev.rafthttp.admin.diagnosis.Problem;
 import dev.rafthttp.admin.http.CannotListenException;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Option;
@@ -45,11 +51,16 @@ public abstract class ServiceCommand implements Callable<Integer> {
     }
 
     /**
-     * Throws what {@link #create} would, without binding, locking or changing anything.
+     * The result of a dry run.
      *
-     * @return what this kind of service could not test
+     * @param ids a line for each ID that results from the options
+     * @param tls the state of the TLS files, as in the status of the started service
+     * @param untested what this kind of service could not test
      */
-    protected abstract List<String> check(ListenAddresses listeners);
+    public record Findings(List<String> ids, List<TlsStatus> tls, String untested) {}
+
+    /** Throws and logs what a start would without a peer, but binds, locks and changes nothing. */
+    protected abstract Findings check(ListenAddresses listeners);
 
     /**
      * Configures logging and creates the service from the options.
@@ -64,12 +75,7 @@ public abstract class ServiceCommand implements Callable<Integer> {
     public final Integer call() throws InterruptedException {
         ListenAddresses listeners = new ListenAddresses();
         if (isDryRun) {
-            List<String> untested = check(listeners);
-            out.println("The configuration is valid for " + Version.current() + ". Not tested:");
-            out.println("- whether these addresses can be bound: " + listeners.urls());
-            out.println("- whether the directories can be locked and synced, and have enough space");
-            out.println("- whether the other members are reachable, and accept this member");
-            untested.forEach(each -> out.println("- " + each));
+            report(check(listeners), listeners);
             return 0;
         }
         Service service = create(listeners).orElse(null);
@@ -87,6 +93,27 @@ public abstract class ServiceCommand implements Callable<Integer> {
             throw listeners.attribute(e);
         }
         return 0;
+    }
+
+    /**
+     * Fails if the status would list a critical problem. The others are warnings, because peers with other settings may
+     * accept the certificate.
+     */
+    private void report(Findings findings, ListenAddresses listeners) {
+        Diagnosis diagnosis = new Diagnosis(MemberId::toString);
+        diagnosis.tls(findings.tls());
+        List<Problem> problems = diagnosis.problems();
+        if (problems.stream().anyMatch(Problem::isCritical)) {
+            throw new OptionException(problems.stream().map(Problem::message).collect(Collectors.joining(". ")));
+        }
+        problems.forEach(problem -> out.println("Warning: " + Terminal.oneLine(problem.message())));
+        findings.ids().forEach(line -> out.println(Terminal.oneLine(line)));
+        out.println("The configuration is valid for " + Version.current()
+                + (problems.isEmpty() ? "" : ", but read the lines above") + ". Not tested:");
+        out.println("- whether these addresses can be bound: " + listeners.urls());
+        out.println("- whether the directories can be locked and synced, and have enough space");
+        out.println("- whether the other members are reachable, and accept this member");
+        out.println("- " + findings.untested());
     }
 
     /**

@@ -101,7 +101,7 @@ final class RelayArguments {
         @Option(
                 names = MEMBER_IDS,
                 paramLabel = "NAME=HEX,...",
-                split = "\\s*,\\s*",
+                split = Converters.COMMA,
                 description = "IDs of members added after the cluster was bootstrapped. Requires --cluster-id.")
         Map<String, MemberId> memberIds = new LinkedHashMap<>();
 
@@ -151,7 +151,7 @@ final class RelayArguments {
         @Option(
                 names = FORWARD_PATHS,
                 paramLabel = "METHOD:PATH,...",
-                split = "\\s*,\\s*",
+                split = Converters.COMMA,
                 description = "Additional requests to forward, such as GET:/debug/pprof/*.")
         List<String> forwardPaths = new ArrayList<>();
     }
@@ -178,6 +178,8 @@ final class RelayArguments {
             IdentityLookup lookup,
             Duration grace,
             Storage storage,
+            ApiSettings api,
+            boolean listensPlain,
             Function<Identity, RelayOptions> options) {}
 
     /**
@@ -218,6 +220,8 @@ final class RelayArguments {
                 new IdentityLookup(discovery, local, Optional.ofNullable(cluster.id), tls, proxy, storage.stateDir()),
                 transport.grace(),
                 storage,
+                apiSettings,
+                listensPlain,
                 identity -> new RelayOptions(
                         new Topology(
                                 identity.cluster(),

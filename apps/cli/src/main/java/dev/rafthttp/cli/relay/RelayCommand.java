@@ -1,5 +1,6 @@
 package dev.rafthttp.cli.relay;
 
+import dev.rafthttp.TlsStatus;
 import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.cli.options.Commands;
@@ -7,11 +8,15 @@ import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.ListenAddresses;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.ServiceCommand;
+import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.internal.tls.TlsUsage;
 import dev.rafthttp.relay.Identity;
 import dev.rafthttp.relay.PendingRelay;
 import dev.rafthttp.relay.Relay;
 import dev.rafthttp.relay.RelayOptions;
+import dev.rafthttp.relay.proxy.Topology;
 import java.io.PrintStream;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -46,20 +51,27 @@ public final class RelayCommand extends ServiceCommand {
     }
 
     @Override
-    protected List<String> check(ListenAddresses listeners) {
+    protected Findings check(ListenAddresses listeners) {
         RelayArguments.Plan plan = arguments.plan(listeners);
         startLog(log);
         Optional<RelayOptions> options = plan.derived().or(plan.lookup()::saved).map(plan.options());
+        List<TlsStatus> tls = new ArrayList<>(List.of(plan.api().inspectTls()));
         if (options.isPresent()) {
-            Relay.check(
-                    options.get(),
-                    arguments.testing().instruments(options.get().topology().local()));
-            return List.of("whether the members' frontend addresses can be bound");
+            Topology topology = options.get().topology();
+            tls.addAll(Relay.check(options.get(), arguments.testing().instruments(topology.local())));
+            List<String> ids = new ArrayList<>(List.of("Cluster ID: " + topology.cluster()));
+            options.get().members().forEach(member -> ids.add("Member ID of " + member.name() + ": " + member.id()));
+            return new Findings(ids, tls, "whether the members' frontend addresses can be bound");
         }
+        TlsUsage usage = plan.listensPlain() ? TlsUsage.CLIENT : TlsUsage.SERVER;
+        plan.lookup().tls().ifPresent(files -> tls.add(TlsReloader.inspect(files, usage)));
         Directories.dryRun().lock(Directories.STATE_DIR, plan.storage().stateDir());
         Directories.dryRun().lock(Directories.SNAPSHOT_DIR, plan.storage().snapshotDir());
-        return List.of("everything that depends on the members, because "
-                + plan.storage().stateDir() + " has no saved cluster");
+        return new Findings(
+                List.of(),
+                tls,
+                "everything that depends on the members, because "
+                        + plan.storage().stateDir() + " has no saved cluster");
     }
 
     @Override

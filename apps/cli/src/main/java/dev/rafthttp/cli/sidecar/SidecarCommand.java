@@ -54,10 +54,12 @@ public final class SidecarCommand extends ServiceCommand {
     }
 
     @Override
-    protected List<String> check(ListenAddresses listeners) {
+    protected Findings check(ListenAddresses listeners) {
         SidecarOptions options = configure(listeners);
-        Sidecar.check(options, arguments.testing().instruments(Optional.of(options.member())));
-        return List.of("whether the node can connect, and the peers that it sets");
+        return new Findings(
+                List.of("Cluster ID: " + options.cluster().id(), "Member ID: " + options.member()),
+                Sidecar.check(options, arguments.testing().instruments(Optional.of(options.member()))),
+                "whether the node can connect, and the peers that it sets");
     }
 
     private SidecarOptions configure(ListenAddresses listeners) {

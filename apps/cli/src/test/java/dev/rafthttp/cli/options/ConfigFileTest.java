@@ -74,4 +74,23 @@ class ConfigFileTest {
         assertThatThrownBy(() -> read(content, UTF_8))
                 .hasMessageEndingWith("line 2: the values exceed the limit of 256 KiB");
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"token: a\u00a0", "token:\u00a0a", "\u00a0 token: a", "token: a\u00a0# note"})
+    void shouldNameNoBreakSpaceAndItsLine(String line) {
+        assertThatThrownBy(() -> read("name: a\n" + line + "\npeer: b\n", UTF_8))
+                .hasMessageContaining("line 2: found U+00A0 NO-BREAK SPACE");
+    }
+
+    @Test
+    void shouldAcceptNoBreakSpaceInCommentOrAsEscape() throws IOException {
+        assertThat(read("# a\u00a0b\ntoken: \"a\\u00a0\" # c\u00a0d", UTF_8).value("token"))
+                .isEqualTo("a\u00a0");
+    }
+
+    @Test
+    void shouldRejectManyNodesBeforeBuildingThem() {
+        assertThatThrownBy(() -> read("name: [" + "?,".repeat(130_000) + "]", UTF_8))
+                .hasMessageEndingWith("more than 10000 keys, values and collections");
+    }
 }

@@ -1,7 +1,10 @@
 package dev.rafthttp.admin.config;
 
 import dev.rafthttp.AccessLimits;
+import dev.rafthttp.TlsStatus;
 import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.internal.tls.TlsUsage;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.util.List;
@@ -60,5 +63,10 @@ public record ApiSettings(
     /** Returns settings without authentication or TLS. */
     public static ApiSettings plain(URI listen) {
         return new ApiSettings(listen, Optional.empty(), Optional.empty());
+    }
+
+    /** Returns the state that the API's certificate would have after a start. Reads the files. */
+    public TlsStatus inspectTls() {
+        return tls.map(files -> TlsReloader.inspect(files, TlsUsage.SERVER)).orElse(TlsStatus.NONE);
     }
 }

@@ -61,7 +61,8 @@ public final class Diagnosis {
     /** @param subject the names of the members concerned, or an empty string */
     private record Finding(Kind kind, String subject, String message) {
         Problem toProblem() {
-            return new Problem(kind.name().toLowerCase(Locale.ROOT), kind.critical ? "critical" : "warning", message);
+            return new Problem(
+                    kind.name().toLowerCase(Locale.ROOT), kind.critical ? Problem.CRITICAL : "warning", message);
         }
     }
 
@@ -203,6 +204,11 @@ public final class Diagnosis {
         checkLag(raft);
         transports.stream().findFirst().map(TransportStatus::memory).ifPresent(this::checkMemory);
         transports.forEach(transport -> transport.peers().forEach(peer -> checkLink(transport.member(), peer)));
+        return problems();
+    }
+
+    /** Returns the problems recorded so far, most urgent first. */
+    public List<Problem> problems() {
         return found.stream()
                 .sorted(Comparator.comparing(Finding::kind).thenComparing(Finding::subject))
                 .map(Finding::toProblem)

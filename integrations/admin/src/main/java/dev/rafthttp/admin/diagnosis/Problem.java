@@ -7,4 +7,10 @@ package dev.rafthttp.admin.diagnosis;
  * @param severity {@code critical} or {@code warning}
  * @param message a human-readable, one-line description
  */
-public record Problem(String kind, String severity, String message) {}
+public record Problem(String kind, String severity, String message) {
+    static final String CRITICAL = "critical";
+
+    public boolean isCritical() {
+        return severity.equals(CRITICAL);
+    }
+}
