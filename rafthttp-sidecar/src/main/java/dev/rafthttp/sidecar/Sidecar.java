@@ -17,7 +17,6 @@ import dev.rafthttp.admin.member.NodeEvents;
 import dev.rafthttp.admin.member.SendFailures;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.admin.state.SnapshotSpace;
-import dev.rafthttp.internal.client.LoopbackCheck;
 import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.http.HttpConnections;
 import dev.rafthttp.internal.http.PlainPortWarning;
@@ -135,7 +134,7 @@ public final class Sidecar implements Service {
             List<URI> peers = options.cluster().peers().stream()
                     .flatMap(peer -> peer.urls().stream())
                     .toList();
-            LoopbackCheck.run(self.id(), self.listen(), self.advertised(), peers);
+            TransportInternals.of(sidecar.transport).peers().checkListenerFor(peers, self.listen(), self.advertised());
             return List.of(sidecar.transport.status().tls(), options.api().inspectTls());
         } finally {
             sidecar.kill();

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * <p>The check receives the addresses of each dial, so it also covers peers that are added, moved or resolved later.
  * Thread-safe.
  */
-public final class LoopbackCheck implements Consumer<List<InetSocketAddress>> {
+final class LoopbackCheck implements Consumer<List<InetSocketAddress>> {
     private static final Logger LOG = LoggerFactory.getLogger(LoopbackCheck.class);
 
     /** A proxy that forwards to a loopback address is on this host, so it accepts a connection quickly. */
@@ -46,13 +46,12 @@ public final class LoopbackCheck implements Consumer<List<InetSocketAddress>> {
     }
 
     /** Runs the check for peers that have not been dialed, and contacts none of them. Blocks to resolve their hosts. */
-    public static void run(MemberId member, List<URI> listen, List<URI> advertised, List<URI> peers) {
-        LoopbackCheck check = new LoopbackCheck(member, listen, advertised, Runnable::run);
+    void acceptUrls(List<URI> peers) {
         peers.stream()
                 .map(UrlHost::of)
                 .map(host -> new InetSocketAddress(host.name(), host.port()))
                 .filter(address -> !address.isUnresolved())
-                .forEach(address -> check.accept(List.of(address)));
+                .forEach(address -> accept(List.of(address)));
     }
 
     @Override

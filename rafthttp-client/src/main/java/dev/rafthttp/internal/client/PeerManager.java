@@ -445,6 +445,11 @@ public final class PeerManager {
         http.jetty().onDial(new LoopbackCheck(config.memberId(), listen, advertised, runtime.threads()));
     }
 
+    /** Like {@link #checkListener}, but at once, for peers that are not dialed. Blocks to resolve their hosts. */
+    public void checkListenerFor(List<URI> peers, List<URI> listen, List<URI> advertised) {
+        new LoopbackCheck(config.memberId(), listen, advertised, Runnable::run).acceptUrls(peers);
+    }
+
     /** Records that the transport is closing. Returns false if it already was. Never blocks. */
     public boolean beginClose() {
         return closing.compareAndSet(false, true);
