@@ -326,7 +326,8 @@ final class MembershipWatcher implements AutoCloseable {
                                 MemberRouter.entryOf(member, listed).peerUrls(),
                                 reason))));
         membership.all().stream()
-                .filter(verifier::isMisrouted)
+                // The reason for a wrong target names its cause, which no PUT would correct.
+                .filter(member -> verifier.isMisrouted(member) && !wrongTargets.containsKey(member.id()))
                 .forEach(member -> found.put(member.id(), Unrouted.misrouted(member)));
         if (unknownSender != null
                 && membership.find(unknownSender).isEmpty()

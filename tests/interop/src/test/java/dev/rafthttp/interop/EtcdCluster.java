@@ -295,6 +295,11 @@ final class EtcdCluster implements AutoCloseable {
     }
 
     EtcdMember addLearner(MemberUrls urls) {
+        return addLearner(urls, "--initial-cluster-state=existing");
+    }
+
+    /** @param state the flag that tells etcd whether to join the cluster, or a founder's token */
+    EtcdMember addLearner(MemberUrls urls, String state) {
         String name = urls.name();
         // etcd rejects membership changes until all members have been connected for 5 s.
         JsonObject added = polling("addition of member " + name)
@@ -313,8 +318,7 @@ final class EtcdCluster implements AutoCloseable {
         List<MemberUrls> all =
                 new ArrayList<>(members().stream().map(EtcdMember::urls).toList());
         all.add(urls);
-        List<String> bootstrap = List.of(
-                "--initial-cluster=" + MemberUrls.named(all, MemberUrls::frontend), "--initial-cluster-state=existing");
+        List<String> bootstrap = List.of("--initial-cluster=" + MemberUrls.named(all, MemberUrls::frontend), state);
         EtcdMember member = new EtcdMember(release, urls, memberDir(name), bootstrap, flagsOf(urls));
         members.put(name, member);
         return member;

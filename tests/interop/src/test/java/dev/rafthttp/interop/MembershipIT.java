@@ -7,12 +7,15 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.rafthttp.testkit.AcknowledgedWrites;
 import dev.rafthttp.testkit.WriteLoad;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -84,6 +87,35 @@ class MembershipIT {
                 }
             }
             System.out.printf("etcd %s, %s: verified %d acknowledged puts%n", version, form, written.size());
+        }
+    }
+
+    @Test
+    void shouldNameCauseWhenRemovedHostIsProvisionedAgainAsFounder() throws IOException {
+        try (EtcdCluster cluster = EtcdCluster.start(
+                EtcdRelease.of(EtcdRelease.versions().get(0)),
+                Topology.Form.FOLLOWING_RELAY_EACH,
+                directory,
+                EtcdCluster.STABLE_LEADER_FLAGS)) {
+            FollowingTopology topology = (FollowingTopology) cluster.topology();
+            EtcdMember removed = cluster.followers().get(0);
+            Relay former = topology.relayOf(removed.name());
+            cluster.remove(removed);
+            removed.close();
+            former.close();
+            Files.move(former.directory(), directory.resolve("former-relay"));
+            Files.move(directory.resolve(removed.name()), directory.resolve("former-member"));
+
+            cluster.addLearner(removed.urls(), "--initial-cluster-token=interop");
+
+            Relay relay = topology.relayOf(removed.name());
+            await().atMost(ClusterScenarios.TIMEOUT)
+                    .during(Duration.ofSeconds(12))
+                    .pollInterval(Duration.ofMillis(500))
+                    .untilAsserted(
+                            () -> assertThat(relay.status().get("problems").toString())
+                                    .contains("--initial-cluster-state existing")
+                                    .doesNotContain("PUT"));
         }
     }
 
