@@ -28,6 +28,9 @@ final class Chromium implements AutoCloseable {
     /** The timeout for browser operations. It is generous to tolerate a loaded machine. */
     static final Duration TIMEOUT = Duration.ofMinutes(2);
 
+    /** A name for the loopback address that the browser does not trust as it does localhost. */
+    static final String HOST = "raft.test";
+
     static final ZoneId ZONE = ZoneId.of("Asia/Kolkata");
 
     private final Playwright playwright;
@@ -49,9 +52,14 @@ final class Chromium implements AutoCloseable {
                     .launch(new BrowserType.LaunchOptions()
                             .setExecutablePath(executable)
                             .setArgs(List.of(
-                                    "--disable-background-networking", "--disable-component-update", "--disable-gpu")));
+                                    "--disable-background-networking",
+                                    "--disable-component-update",
+                                    "--disable-gpu",
+                                    "--no-proxy-server",
+                                    "--host-resolver-rules=MAP " + HOST + " 127.0.0.1")));
             // A zone that differs from UTC in its minutes reveals a time that was not converted.
-            page = browser.newPage(new Browser.NewPageOptions().setTimezoneId(ZONE.getId()));
+            page = browser.newPage(
+                    new Browser.NewPageOptions().setTimezoneId(ZONE.getId()).setIgnoreHTTPSErrors(true));
         } catch (RuntimeException e) {
             playwright.close();
             throw e;
