@@ -178,6 +178,24 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/Status"}
         default: {$ref: "#/components/responses/Rejected"}
+  /v1/groups:
+    get:
+      operationId: groups
+      summary: List the groups with traffic in the last five minutes, and their leaders.
+      responses:
+        "200":
+          description: The groups, in the order of their IDs.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [groups]
+                additionalProperties: false
+                properties:
+                  groups:
+                    type: array
+                    items: {$ref: "#/components/schemas/RaftGroup"}
+        default: {$ref: "#/components/responses/Rejected"}
   /version:
     get:
       operationId: version
@@ -822,7 +840,7 @@ components:
             A stable identifier; a release may add more. The critical ones are `removed`, `member_stopped`,
             `replica_failed`, `dialect_mismatch`,
             `no_leader`, `no_quorum`, `unrouted`, `certificate_expired`, `certificate_unusable`, `leaderless_groups`,
-            `unreachable`, `unresponsive`, `snapshot_failing` and `snapshot_dir_full`. The warnings are
+            `unreachable`, `unresponsive`, `snapshot_failing` and `snapshot_dir_full`. The warnings are `not_added`,
             `certificate_untrusted`, `certificate_expiring` (in the last quarter of its lifetime, with less than 30
             days left), `tls_reload_failed`, `catching_up`, `lag`, `missing_peer`, `memory_pressure`,
             `queue_overflowing`, `stream_detached`, `limits_differ`, `no_node`, `leader_silent`, `fault_rule` and
@@ -955,6 +973,12 @@ components:
         withoutNode:
           description: This member, while no node is attached.
           $ref: "#/components/schemas/Ids"
+        unknownTo:
+          description: The members that reject this one because they do not know it. Absent if there is none.
+          $ref: "#/components/schemas/Ids"
+        notAdded:
+          description: Present and true if there is such a member, and no other is connected.
+          type: boolean
         elections:
           description: The latest 32 across all groups, newest first.
           type: array
@@ -1086,7 +1110,7 @@ components:
           description: When data last moved, or the last transfer failed. Present with a result.
           $ref: "#/components/schemas/Time"
         bytes:
-          description: The size of the data and the messages so far. A repeated chunk counts again.
+          description: The size of the data and the messages so far. A repeated snapshot or MicroRaft chunk counts once.
           $ref: "#/components/schemas/Count"
         totalBytes:
           description: Present only during the first transfer, if its size is known.
@@ -1096,7 +1120,9 @@ components:
         transfers:
           description: The number of transfers that were delivered.
           $ref: "#/components/schemas/Count"
-        failures: {$ref: "#/components/schemas/Count"}
+        failures:
+          description: The failed transfers. Those from an outage of the member no longer count once data moves.
+          $ref: "#/components/schemas/Count"
         error:
           description: The cause of the last failure.
           type: string
@@ -1123,13 +1149,24 @@ components:
           description: How many groups each member leads.
           $ref: "#/components/schemas/Counts"
         withoutLeader:
-          description: The 10 groups that have been leaderless the longest.
+          description: The 1,000 groups that have been leaderless the longest.
           type: array
           items: {$ref: "#/components/schemas/RaftLeaderless"}
         mostLag:
           description: The 10 followers that have lagged the longest, if for at least 1 s.
           type: array
           items: {$ref: "#/components/schemas/RaftLag"}
+    RaftGroup:
+      description: The fields mean what they do in `Raft`.
+      type: object
+      required: [group, state]
+      additionalProperties: false
+      properties:
+        group: {$ref: "#/components/schemas/Uint64"}
+        state:
+          enum: [unknown, led, quiet, leaderless]
+        leader: {$ref: "#/components/schemas/Id"}
+        lastLeader: {$ref: "#/components/schemas/Id"}
     RaftLeaderless:
       description: A group without a leader.
       type: object

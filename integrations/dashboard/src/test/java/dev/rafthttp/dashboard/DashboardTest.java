@@ -12,6 +12,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.fixture.TestCa;
@@ -419,5 +420,51 @@ class DashboardTest {
         HttpResponse<String> ready = get(dashboard, "/readyz", "");
         assertThat(ready.statusCode()).isEqualTo(503);
         assertThat(ready.body()).doesNotContain("disk");
+    }
+
+    @Test
+    void shouldSayThatMemberHasNotBeenAddedUntilPeerKnowsIt() throws Exception {
+        JettyRaftTransport b = start(listening(B).remotePolicy(RemotePolicy.DENY_ALL));
+        JettyRaftTransport.Builder builder = listening(A);
+        Dashboard dashboard = onLoopback().addTo(builder);
+        JettyRaftTransport a = start(builder);
+        a.addPeer(B, b.urls());
+
+        await().untilAsserted(() -> {
+            a.send(message(MessageType.MsgPreVote, A, B).build());
+            JsonObject status = JsonParser.parseString(
+                            get(dashboard, "/v1/status", "").body())
+                    .getAsJsonObject();
+            assertThat(status.getAsJsonArray("problems"))
+                    .singleElement()
+                    .asString()
+                    .contains("This member has not been added to the cluster yet: its ID is unknown to b");
+        });
+        assertThat(raft(dashboard).has("quorum")).isFalse();
+        assertThat(raft(dashboard).getAsJsonArray("unreachable")).isEmpty();
+        assertThat(raft(dashboard).getAsJsonArray("outages")).isEmpty();
+
+        b.addPeer(A, a.urls());
+        await().untilAsserted(() -> assertThat(raft(dashboard).keySet()).doesNotContain("notAdded", "unknownTo"));
+    }
+
+    @Test
+    void shouldListEachGroupWithItsLeader() throws Exception {
+        JettyRaftTransport.Builder builder = listening(A);
+        Dashboard dashboard = onLoopback().addTo(builder);
+        JettyRaftTransport a = start(builder);
+        peerOf(a, a.urls());
+
+        for (int group = 1; group <= 32; group++) {
+            a.send(new Envelope(B, group, message(MessageType.MsgVote, A, B).build()));
+        }
+        a.send(new Envelope(B, 33, message(MessageType.MsgHeartbeat, A, B).build()));
+
+        assertThat(raft(dashboard).getAsJsonObject("groups").getAsJsonArray("withoutLeader"))
+                .hasSize(32);
+        assertThat(JsonParser.parseString(get(dashboard, "/v1/groups", "").body())
+                        .toString())
+                .endsWith("{\"group\":\"32\",\"state\":\"leaderless\"},"
+                        + "{\"group\":\"33\",\"state\":\"led\",\"leader\":\"a\"}]}");
     }
 }

@@ -3,6 +3,7 @@ package dev.rafthttp.internal.events;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.SnapshotProgress;
+import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.Optional;
 
@@ -44,9 +45,11 @@ public sealed interface InternalEvent {
     /**
      * An inbound transfer of a snapshot with separate data has ended.
      *
+     * @param message the MsgSnap, or the default instance if it has not arrived
      * @param failure the cause of the failure in human-readable form, or empty on success
      */
-    record SnapshotReceived(SnapshotProgress last, Optional<String> failure) implements InternalEvent {}
+    record SnapshotReceived(SnapshotProgress last, Message message, Optional<String> failure)
+            implements InternalEvent {}
 
     /**
      * The result of sending a MsgSnap, with or without separate data, is about to be reported to Raft.

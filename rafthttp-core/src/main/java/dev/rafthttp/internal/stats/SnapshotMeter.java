@@ -8,6 +8,7 @@ import dev.rafthttp.SnapshotProgress.State;
 import dev.rafthttp.internal.concurrent.Clock;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
+import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -33,6 +34,7 @@ public final class SnapshotMeter {
     private final InternalListener events;
     private final long startNanos;
     private volatile Consumer<SnapshotProgress> observer = progress -> {};
+    private volatile Message message = Message.getDefaultInstance();
 
     @GuardedBy("this") private final Map<RetryReason, Integer> retries = new EnumMap<>(RetryReason.class);
 
@@ -101,7 +103,9 @@ public final class SnapshotMeter {
             total = transferred;
         }
         events.onEvent(finish(failure.isEmpty(), total));
-        events.onEvent(new InternalEvent.SnapshotReceived(progress(), failure));
+        events.onEvent(new InternalEvent.SnapshotReceived(progress(), message, failure));
+        // An ended upload is remembered for its sender's retries, but its message is no longer charged.
+        message = Message.getDefaultInstance();
     }
 
     /** Ends the transfer, and returns the event for the caller to emit. */
@@ -113,6 +117,11 @@ public final class SnapshotMeter {
     /** Removes the transfer from the status without an outcome. */
     public void withdraw() {
         meters.remove(this);
+    }
+
+    /** Sets the MsgSnap of an inbound transfer, which tells listeners what part of a snapshot it is. */
+    public void setMessage(Message received) {
+        message = received;
     }
 
     /** Sets the total size in bytes, or -1 if it is unknown. */

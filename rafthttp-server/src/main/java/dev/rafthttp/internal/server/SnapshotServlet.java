@@ -141,6 +141,7 @@ final class SnapshotServlet extends HttpServlet {
 
             SnapshotMeter meter = begin(message, peer);
             cleanups.push(failure -> meter.end(Optional.ofNullable(failure).map(Failures::brief)));
+            meter.setMessage(message);
             meter.setTotal(request.getContentLengthLong());
             body.reportTo(meter::add);
             StagedSnapshot staged = store(body);

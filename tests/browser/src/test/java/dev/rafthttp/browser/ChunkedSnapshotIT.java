@@ -115,7 +115,20 @@ class ChunkedSnapshotIT extends SidecarFixture {
 
         try (Chromium browser = new Chromium()) {
             Page page = browser.page();
+            MemberId sender = leader().id();
+            List<String> seen = new ArrayList<>();
             startNode(C);
+            await().atMost(AWAIT_TIMEOUT)
+                    .pollDelay(Duration.ZERO)
+                    .pollInterval(Duration.ofMillis(50))
+                    .until(() -> {
+                        List<String> atLeader = problemsOf(sender);
+                        List<String> atMember = problemsOf(C);
+                        seen.addAll(atLeader);
+                        seen.addAll(atMember);
+                        return atLeader.contains(CATCHING_UP) && atMember.contains(CATCHING_UP);
+                    });
+            assertThat(seen).noneMatch(problem -> problem.matches("No leader.*|.*not responding"));
             for (MemberId end : List.of(leader().id(), C)) {
                 browser.open(apis.get(end).resolve("/"), 1280, ColorScheme.LIGHT);
                 assertThat(page.locator("#headline")).hasText(CATCHING_UP);

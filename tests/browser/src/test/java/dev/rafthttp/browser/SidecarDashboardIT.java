@@ -36,6 +36,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
@@ -340,6 +341,48 @@ class SidecarDashboardIT extends SidecarFixture {
         browser.screenshot("sidecar-1280-groups");
         page.setViewportSize(400, 900);
         await().pollInSameThread().atMost(Chromium.TIMEOUT).until(() -> browser.contentWidth() <= 400);
+    }
+
+    @Test
+    void shouldListAllLeaderlessGroupsAndFindLeaderOfAnyGroup() throws Exception {
+        TestNode a = startWithNode(optionsOfA());
+        startB();
+        open(1280, ColorScheme.LIGHT);
+        List<Envelope> messages = new ArrayList<>(List.of(inGroup(33, Sidecars.B, MessageType.MsgHeartbeat, 0)));
+        for (int group = 1; group <= 32; group++) {
+            messages.add(inGroup(group, Sidecars.B, MessageType.MsgVote, 0));
+        }
+        Map<String, String> results =
+                Map.of("32", "has no leader", "033", "Group 33 is led by anna", "34", "has sent no message");
+
+        for (Map.Entry<String, String> result : results.entrySet()) {
+            a.sendAll(messages);
+            assertThat(page.locator("#leaderless tbody tr")).hasCount(32);
+            page.fill("#find-group", result.getKey());
+            page.press("#find-group", "Enter");
+
+            assertThat(visible("#find-result")).containsText(result.getValue());
+        }
+        browser.screenshot("sidecar-1280-leaderless");
+    }
+
+    @Test
+    void shouldRecolorLegendWithItsLineWhenMemberIsRemoved() throws Exception {
+        start(optionsOfA());
+        open(1280, ColorScheme.LIGHT);
+
+        Object swatch = page.evaluate("""
+                async () => {
+                  const { Chart } = await import("/dashboard/charts.js");
+                  const chart = new Chart("Lag", "entries", false);
+                  document.body.append(chart.element);
+                  const line = (name, color) => ({ name, color, values: [1, 2] });
+                  chart.show("Lag", [1, 2], [line("bert", "blue"), line("carl", "orange")], 60);
+                  chart.show("Lag", [1, 2], [line("carl", "blue")], 60);
+                  return chart.element.querySelector(".swatch").style.stroke;
+                }""");
+
+        assertThat(swatch).isEqualTo("var(--blue)");
     }
 
     private void limitSnapshots(int bytesPerSecond) throws Exception {

@@ -187,6 +187,7 @@ class ApiDocumentTest extends FaultTestingPair {
         assertThat(exercise("get /readyz", "/readyz")).isEqualTo(200);
         assertThat(exercise("get /healthz", "/healthz")).isEqualTo(200);
         assertThat(exercise("get /v1/status", "/v1/status")).isEqualTo(200);
+        assertThat(exercise("get /v1/groups", "/v1/groups")).isEqualTo(200);
         assertThat(exercise("get /version", "/version")).isEqualTo(200);
         assertThat(exercise("get /metrics", "/metrics")).isEqualTo(200);
         assertThat(exercise("get /", "/")).isEqualTo(200);

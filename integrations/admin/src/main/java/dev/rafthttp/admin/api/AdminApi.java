@@ -208,6 +208,12 @@ public final class AdminApi implements AutoCloseable {
             switch (Request.getPathInContext(request)) {
                 case "/v1/status" ->
                     Json.get(request, response, callback, subject.status(server.rejectedRequests(), tls()));
+                case "/v1/groups" ->
+                    Json.get(
+                            request,
+                            response,
+                            callback,
+                            Map.of("groups", instruments.raft().groups()));
                 case EventsApi.PATH -> events.handle(request, response, callback);
                 case Tap.PATH -> instruments.tap().handle(request, response, callback);
                 case "/version" -> Json.get(request, response, callback, versions);

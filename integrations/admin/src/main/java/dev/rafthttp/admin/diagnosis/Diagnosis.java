@@ -82,6 +82,7 @@ public final class Diagnosis {
         UNRESPONSIVE(true),
         SNAPSHOT_FAILING(true),
         SNAPSHOT_DIR_FULL(true),
+        NOT_ADDED(false),
         CERTIFICATE_UNTRUSTED(false),
         CERTIFICATE_EXPIRING(false),
         TLS_RELOAD_FAILED(false),
@@ -198,8 +199,11 @@ public final class Diagnosis {
      * once.
      */
     public List<Problem> problems(RaftStatus raft, List<TransportStatus> transports) {
-        checkLeader(raft);
+        if (raft.notAdded().isEmpty()) {
+            checkLeader(raft);
+        }
         checkMembers(raft);
+        raft.unknownTo().ifPresent(members -> notAdded(members, raft.notAdded().isPresent()));
         checkSnapshots(raft);
         checkLag(raft);
         transports.stream().findFirst().map(TransportStatus::memory).ifPresent(this::checkMemory);
@@ -273,6 +277,15 @@ public final class Diagnosis {
                         "Member " + name(follower.member()) + " is not responding");
             }
         }
+    }
+
+    private void notAdded(List<MemberId> rejecting, boolean isUnknownToAll) {
+        unavailable.addAll(rejecting);
+        add(
+                Kind.NOT_ADDED,
+                (isUnknownToAll ? "This member has not been added to the cluster yet: its" : "This member's")
+                        + " ID is unknown to "
+                        + rejecting.stream().map(names).sorted().collect(Collectors.joining(", ")));
     }
 
     private void checkSnapshots(RaftStatus raft) {

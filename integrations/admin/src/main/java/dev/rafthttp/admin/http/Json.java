@@ -1,8 +1,8 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.internal.protocol.Protocol;
 import com.google.gson.JsonObject;
 import dev.rafthttp.admin.json.Documents;
+import dev.rafthttp.internal.protocol.Protocol;
 import java.util.List;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpMethod;

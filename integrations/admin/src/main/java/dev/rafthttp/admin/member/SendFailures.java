@@ -110,6 +110,8 @@ public final class SendFailures implements TransportListener {
                 peers.put(peer, this);
             } else if (event instanceof PeerEvent.Closed) {
                 peers.remove(peer, this);
+            } else if (event instanceof PeerEvent.ActiveChanged change && change.active()) {
+                returned();
             } else if (event instanceof PeerEvent.Dropped drop && drop.direction() == Direction.OUTBOUND) {
                 dropped.increment();
                 if (drop.type() == MessageType.MsgApp
@@ -117,6 +119,11 @@ public final class SendFailures implements TransportListener {
                     overflowed();
                 }
             }
+        }
+
+        /** Forgets the snapshots that failed during an outage, which say nothing about the next one. */
+        private synchronized void returned() {
+            snapshots.clear();
         }
 
         private synchronized void overflowed() {

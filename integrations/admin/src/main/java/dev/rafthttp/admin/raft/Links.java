@@ -7,11 +7,14 @@ import dev.rafthttp.PeerStatus;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.FailureReason;
+import dev.rafthttp.internal.protocol.Rejection;
+import dev.rafthttp.internal.protocol.RejectionReason;
 import dev.rafthttp.spi.PeerEvent;
 import dev.rafthttp.spi.PeerListener;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -19,11 +22,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +56,9 @@ final class Links {
     /** The members whose local sidecar has no node. */
     @GuardedBy("this") private final Set<MemberId> withoutNode = new TreeSet<>();
 
+    /** When each member that is now reachable last became so. Written with the lock held. */
+    private final Map<MemberId, Long> returnedAt = new ConcurrentHashMap<>();
+
     @GuardedBy("this") private boolean hasHadNode;
 
     @GuardedBy("this") private boolean isLocalMemberDown;
@@ -65,18 +73,25 @@ final class Links {
     /**
      * A snapshot of the known members and their reachability.
      *
-     * @param isLocalMemberDown whether the local member is unreachable or has no node, so that no messages pass
+     * @param unknownTo the members that are running, but reject the local member because they do not know it
+     * @param isNotAdded whether there is such a member, and no other has accepted the local member
+     * @param isLocalMemberDown whether the local member is unreachable, has no node or has not been added, so that no
+     *     messages pass
+     * @param returnedAt when each reachable member last became so
      * @param epoch see {@link Links#epoch}
      */
     record View(
             Set<MemberId> members,
             Set<MemberId> unreachable,
             Set<MemberId> withoutNode,
+            Set<MemberId> unknownTo,
+            boolean isNotAdded,
             boolean isLocalMemberDown,
+            Map<MemberId, Long> returnedAt,
             int epoch) {
 
         boolean isReachable(MemberId member) {
-            return members.contains(member) && !unreachable.contains(member) && !withoutNode.contains(member);
+            return returnedAt.containsKey(member);
         }
     }
 
@@ -122,6 +137,16 @@ final class Links {
         return epoch;
     }
 
+    /** Returns when a member's link last returned, or 0 while it is down. Neither locks nor allocates. */
+    long returnedAt(MemberId member) {
+        Long at = returnedAt.get(member);
+        return at == null ? 0 : at;
+    }
+
+    boolean isDown(MemberId member) {
+        return !returnedAt.containsKey(member);
+    }
+
     synchronized void onReachability(BiConsumer<MemberId, Boolean> listener) {
         reachability = listener;
     }
@@ -158,6 +183,15 @@ final class Links {
         // While its local member is down, a relay has no streams and cannot tell whether other members are reachable.
         self.filter(unreachable::contains).ifPresent(member -> unreachable.retainAll(Set.of(member)));
 
+        Set<MemberId> unknownTo = unknownTo();
+        boolean isNotAdded = !unknownTo.isEmpty() && links.stream().noneMatch(link -> link.isUp);
+        Set<MemberId> reachable = new HashSet<>(inbound.keySet());
+        Stream.of(unreachable, withoutNode, unknownTo).forEach(reachable::removeAll);
+        returnedAt.keySet().retainAll(reachable);
+        reachable.forEach(member -> returnedAt.putIfAbsent(member, now));
+        inbound.keySet().forEach(member -> reachability.accept(member, !unreachable.contains(member)));
+        unreachable.removeAll(unknownTo);
+
         Map<MemberId, Outages.Loss> losses = new HashMap<>();
         inbound.forEach((member, to) -> {
             boolean isTotal = unreachable.contains(member);
@@ -167,7 +201,7 @@ final class Links {
             if (down.isEmpty() && isTotal) {
                 down = to;
             }
-            if (!down.isEmpty()) {
+            if (!down.isEmpty() && !unknownTo.contains(member)) {
                 losses.put(member, loss(down, isTotal));
             }
         });
@@ -176,14 +210,29 @@ final class Links {
         Set<MemberId> linked = links.stream().map(link -> link.to).collect(Collectors.toCollection(TreeSet::new));
         self.ifPresent(linked::add);
         outages.update(losses, linked, unreachable, now);
-        inbound.keySet().forEach(member -> reachability.accept(member, !unreachable.contains(member)));
-        boolean isDown = self.filter(member -> unreachable.contains(member) || withoutNode.contains(member))
-                .isPresent();
+        boolean isDown = isNotAdded || self.filter(this::isDown).isPresent();
         if (isDown != isLocalMemberDown) {
             isLocalMemberDown = isDown;
             epoch = epoch + 1;
         }
-        return new View(inbound.keySet(), unreachable, new TreeSet<>(withoutNode), isDown, epoch);
+        return new View(
+                inbound.keySet(),
+                unreachable,
+                new TreeSet<>(withoutNode),
+                unknownTo,
+                isNotAdded,
+                isDown,
+                Map.copyOf(returnedAt),
+                epoch);
+    }
+
+    /** A relay has links from several members. Its peers reject it for lack of a route too, which it diagnoses itself. */
+    @GuardedBy("this") private Set<MemberId> unknownTo() {
+        boolean isRelay = links.stream().anyMatch(link -> !self.equals(Optional.of(link.from)));
+        return links.stream()
+                .filter(link -> !isRelay && !link.isUp && link.isSenderUnknown)
+                .map(link -> link.to)
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     @GuardedBy("this") private boolean isReachable(MemberId member, List<Link> to, long now) {
@@ -220,6 +269,7 @@ final class Links {
 
         private @Nullable String failure;
         private boolean isDialFailure;
+        private boolean isSenderUnknown;
 
         Link(MemberId from, MemberId to) {
             this.from = from;
@@ -297,6 +347,10 @@ final class Links {
                 if (isNewCause) {
                     failure = cause.getMessage();
                     isDialFailure = true;
+                    isSenderUnknown = Rejection.behind(cause)
+                            .filter(response ->
+                                    response.isFromMember() && response.reason() == RejectionReason.SENDER_NOT_FOUND)
+                            .isPresent();
                 }
                 if (isNewCause || !hasFailedDial) {
                     hasFailedDial = true;
@@ -309,6 +363,7 @@ final class Links {
             failure = null;
             isDialFailure = false;
             hasFailedDial = false;
+            isSenderUnknown = false;
         }
 
         /**

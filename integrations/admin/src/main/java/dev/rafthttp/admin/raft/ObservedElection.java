@@ -31,6 +31,8 @@ final class ObservedElection {
 
     @GuardedBy("this") private boolean transfer;
 
+    @GuardedBy("this") private boolean hasVoteRequest;
+
     @GuardedBy("this") private long campaigns;
 
     @GuardedBy("this") private long term;
@@ -48,8 +50,14 @@ final class ObservedElection {
         this.silentSeconds = silentSeconds;
     }
 
+    /** Returns whether the election consists of one member's pre-votes, which do not show that the group lacks a leader. */
+    synchronized boolean isOnlyPreVoteOf(MemberId member) {
+        return !hasVoteRequest && requestedTerms.size() == 1 && requestedTerms.containsKey(member);
+    }
+
     /** Records a vote or pre-vote request. */
-    synchronized void voteRequested(MemberId candidate, long requestedTerm, boolean isTransfer) {
+    synchronized void voteRequested(MemberId candidate, long requestedTerm, boolean isPreVote, boolean isTransfer) {
+        hasVoteRequest |= !isPreVote;
         if (initiator == null) {
             initiator = candidate;
             transfer = isTransfer;

@@ -53,6 +53,9 @@ final class ObservedGroup {
      */
     private static final long RATE_INTERVAL = TimeUnit.SECONDS.toNanos(2);
 
+    /** How long a leader may take to address a member whose link has returned. It backs off during an outage. */
+    private static final long CONTACT_TIMEOUT = TimeUnit.SECONDS.toNanos(5);
+
     // WIRE: the context of a MsgVote starts with this if the election was triggered by a MsgTimeoutNow.
     private static final ByteString TRANSFER = ByteString.copyFromUtf8("CampaignTransfer");
 
@@ -177,16 +180,16 @@ final class ObservedGroup {
     }
 
     /** Updates the state from a message accepted by {@link #isInformative}. */
-    synchronized void observe(long from, long to, Message message, int currentEpoch, long now) {
-        discardOutdated(currentEpoch, now);
+    synchronized void observe(long from, long to, Message message, Links links, long now) {
+        discardOutdated(links.epoch(), now);
         seenAt = now;
         switch (message.getType()) {
-            case MsgApp, MsgHeartbeat -> fromLeader(from, to, message, now);
+            case MsgApp, MsgHeartbeat -> fromLeader(from, to, message, links, now);
             case MsgAppResp, MsgHeartbeatResp -> fromFollower(from, to, message, now);
             case MsgSnap -> {
-                // WIRE: MicroRaft's followers send chunks too, so a snapshot can confirm a leader, but not reveal one.
-                if (isLeader(from) && message.getTerm() == leaderTerm) {
-                    fromLeader(from, to, message, now);
+                // WIRE: MicroRaft's followers may send chunks too, but only the leader offers a snapshot.
+                if ((isLeader(from) && message.getTerm() == leaderTerm) || Chunks.partOf(message) == Chunks.OFFER) {
+                    fromLeader(from, to, message, links, now);
                 }
             }
             case MsgVote, MsgPreVote -> fromCandidate(from, message, now);
@@ -256,7 +259,7 @@ final class ObservedGroup {
         return leader != null && leader.value() == member;
     }
 
-    @GuardedBy("this") private void fromLeader(long from, long to, Message message, long now) {
+    @GuardedBy("this") private void fromLeader(long from, long to, Message message, Links links, long now) {
         if (message.getTerm() < leaderTerm || from == to) {
             return;
         }
@@ -278,7 +281,7 @@ final class ObservedGroup {
         if (follower == null) {
             return;
         }
-        follower.addressed(now);
+        follower.addressed(now, links.returnedAt(follower.member()));
         if (message.getType() == MessageType.MsgHeartbeat) {
             follower.heartbeat(message.getCommit());
         }
@@ -427,7 +430,8 @@ final class ObservedGroup {
             electionFailed();
         }
         ObservedElection current = election == null ? beginElection(now) : election;
-        current.voteRequested(new MemberId(from), message.getTerm(), isTransfer);
+        current.voteRequested(
+                new MemberId(from), message.getTerm(), message.getType() == MessageType.MsgPreVote, isTransfer);
         candidate = from;
         campaignedAt = now;
         steppedDown |= isLeader(from);
@@ -444,7 +448,7 @@ final class ObservedGroup {
         State state = state(links, now);
         if (state == State.LEADERLESS
                 && self.isPresent()
-                && isCatchingUp(self.get().value(), now)) {
+                && (isCatchingUp(self.get().value(), now) || isAwaitingLeader(self.get(), links, now))) {
             // A leader need not send anything else to a member that is receiving a snapshot.
             state = State.UNKNOWN;
         }
@@ -458,11 +462,12 @@ final class ObservedGroup {
         for (Progress follower : followers) {
             boolean isCatchingUp = isCatchingUp(follower.member().value(), now);
             boolean isAddressed = isCatchingUp || leaderSeenAt - follower.addressedAt() < STALE;
+            long returnedAt = links.returnedAt().getOrDefault(follower.member(), 0L);
+            boolean isExpected = links.isReachable(follower.member()) && (isAddressed || now - returnedAt < STALE);
             // In groups other than 0, a replica can be removed without a change in the cluster membership.
             boolean hasLeft = !links.members().contains(follower.member()) || (id != 0 && (!isAddressed || isStale));
             if (follower.isVisible() && !hasLeft) {
-                shown.add(follower.status(
-                        commit, isAddressed && links.isReachable(follower.member()), isCatchingUp, now));
+                shown.add(follower.status(commit, isExpected, isCatchingUp, returnedAt, now));
             }
         }
         shown.sort(Comparator.comparing(Follower::member));
@@ -481,6 +486,18 @@ final class ObservedGroup {
                 commit,
                 Math.round(rate * 10) / 10.0,
                 shown);
+    }
+
+    /** Returns whether the local member has just returned, and campaigns only because no leader has addressed it yet. */
+    @GuardedBy("this") private boolean isAwaitingLeader(MemberId self, Links.View links, long now) {
+        return election != null
+                && !steppedDown
+                && election.isOnlyPreVoteOf(self)
+                && links.returnedAt().entrySet().stream()
+                        .filter(link -> isLeaderConfirmed
+                                ? link.getKey().equals(leader)
+                                : !link.getKey().equals(self))
+                        .anyMatch(link -> now - link.getValue() < CONTACT_TIMEOUT);
     }
 
     @GuardedBy("this") private State state(Links.View links, long now) {

@@ -8,6 +8,7 @@ import dev.rafthttp.SnapshotProgress.State;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import java.time.Instant;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -81,9 +82,18 @@ final class ObservedSnapshot {
         /** The bytes of each sender's current transfer, as last reported. */
         private final Map<MemberId, Long> partial = new HashMap<>();
 
+        /** The {@linkplain Chunks parts} that {@link #bytes} includes. */
+        private final BitSet parts = new BitSet(0);
+
         private long bytes;
         private long delivered;
         private long failures;
+
+        /** The failures that only show that the member was down. They are forgotten once data moves. */
+        private long outageFailures;
+
+        /** The cause of the last other failure. */
+        private @Nullable String lastingError;
 
         /** Whether the last transfer has failed. */
         private boolean isFailed;
@@ -94,6 +104,12 @@ final class ObservedSnapshot {
 
         boolean isEmpty() {
             return delivered + failures == 0;
+        }
+
+        void addUnlessRepeated(int part, long more) {
+            if (part == Chunks.UNKNOWN || !parts.get(part)) {
+                bytes += more;
+            }
         }
     }
 
@@ -117,9 +133,10 @@ final class ObservedSnapshot {
 
     /** Records the bytes that a transfer in progress has moved so far. */
     synchronized void progressed(MemberId sender, boolean isOutbound, long bytes, long now) {
-        Long before = tally(sender, isOutbound).partial.put(sender, bytes);
+        Tally tally = tally(sender, isOutbound);
+        Long before = tally.partial.put(sender, bytes);
         if (bytes > 0 && !Objects.equals(before, bytes)) {
-            dataMoved(now);
+            dataMoved(tally, now);
         }
     }
 
@@ -130,36 +147,51 @@ final class ObservedSnapshot {
     }
 
     /** Adds the data that was sent beside a message. {@link #delivered} follows for that message. */
-    synchronized void uploaded(MemberId sender, long bytes, long now) {
-        tally(sender, true).bytes += bytes;
-        dataMoved(now);
+    synchronized void uploaded(MemberId sender, int part, long bytes, long now) {
+        Tally tally = tally(sender, true);
+        tally.addUnlessRepeated(part, bytes);
+        dataMoved(tally, now);
     }
 
     /** @param carriesData false if the message only announces the snapshot, which a leader may repeat indefinitely */
-    synchronized void delivered(MemberId sender, boolean isOutbound, long bytes, boolean carriesData, long now) {
+    synchronized void delivered(
+            MemberId sender, boolean isOutbound, int part, long bytes, boolean carriesData, long now) {
         Tally tally = tally(sender, isOutbound);
         if (carriesData) {
-            dataMoved(now);
+            dataMoved(tally, now);
         }
         tally.partial.remove(sender);
-        tally.bytes += bytes;
+        tally.addUnlessRepeated(part, bytes);
+        if (part != Chunks.UNKNOWN) {
+            tally.parts.set(part);
+        }
         tally.delivered++;
         tally.isFailed = false;
     }
 
-    synchronized void failed(MemberId sender, boolean isOutbound, String error, long now) {
+    /** @param isOutage whether the failure only shows that the member is down */
+    synchronized void failed(MemberId sender, boolean isOutbound, String error, boolean isOutage, long now) {
         Tally tally = tally(sender, isOutbound);
         tally.failedBytes = Objects.requireNonNullElse(tally.partial.remove(sender), 0L);
         tally.failures++;
         tally.isFailed = true;
         tally.error = error;
+        if (isOutage) {
+            tally.outageFailures++;
+        } else {
+            tally.lastingError = error;
+        }
         hasData = false;
         if (!isAcknowledged) {
             changedAt = now;
         }
     }
 
-    @GuardedBy("this") private void dataMoved(long now) {
+    @GuardedBy("this") private void dataMoved(Tally tally, long now) {
+        tally.failures -= tally.outageFailures;
+        tally.outageFailures = 0;
+        tally.error = tally.lastingError;
+        tally.isFailed &= tally.failures > 0;
         if (firstDataAt < 0) {
             firstDataAt = now;
         }
@@ -190,6 +222,15 @@ final class ObservedSnapshot {
     /** Returns whether data is arriving, and the receiver is still waiting for it. */
     synchronized boolean isCatchingUp(long now) {
         return hasData && !isAcknowledged && now - dataAt < DATA_TIMEOUT;
+    }
+
+    /** Returns whether the snapshot was only offered to a member that was down. */
+    synchronized boolean hasOnlyOutageFailures() {
+        return firstDataAt < 0 && sent.failures > 0 && sent.failures == sent.outageFailures;
+    }
+
+    synchronized boolean hasMovedData() {
+        return firstDataAt >= 0;
     }
 
     /** Returns whether a further transfer would begin the snapshot anew, rather than repeat one of its chunks. */

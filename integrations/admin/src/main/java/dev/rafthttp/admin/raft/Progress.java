@@ -55,10 +55,14 @@ final class Progress {
         return addressedAt != NONE;
     }
 
-    /** Records a message from the leader to this follower. */
-    void addressed(long now) {
+    /**
+     * Records a message from the leader to this follower.
+     *
+     * @param returnedAt when the follower's link last returned. Earlier messages were lost, so no response is due
+     */
+    void addressed(long now, long returnedAt) {
         addressedAt = now;
-        if (awaitingResponseSince == NONE) {
+        if (awaitingResponseSince < returnedAt) {
             awaitingResponseSince = now;
         }
     }
@@ -129,9 +133,11 @@ final class Progress {
     }
 
     /** @param isCatchingUp whether the follower is accepting snapshot data, which counts as a response */
-    RaftStatus.Follower status(long commit, boolean isReachable, boolean isCatchingUp, long now) {
+    RaftStatus.Follower status(long commit, boolean isReachable, boolean isCatchingUp, long returnedAt, long now) {
         boolean responding = isReachable
-                && (isCatchingUp || awaitingResponseSince == NONE || now - awaitingResponseSince < RESPONSE_TIMEOUT);
+                && (isCatchingUp
+                        || awaitingResponseSince < returnedAt
+                        || now - awaitingResponseSince < RESPONSE_TIMEOUT);
         if (match == NONE) {
             return new RaftStatus.Follower(member, responding, Optional.empty(), Optional.empty(), Optional.empty());
         }

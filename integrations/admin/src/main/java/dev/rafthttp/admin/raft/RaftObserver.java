@@ -37,8 +37,11 @@ public final class RaftObserver {
     /** Groups that are idle for this long are assumed to have been deleted, moved or quiesced. */
     private static final long IDLE_TIMEOUT = TimeUnit.MINUTES.toNanos(5);
 
-    /** Maximum length of the group lists in the status. */
+    /** Maximum number of lagging followers in the status. */
     private static final int TOP = 10;
+
+    /** Maximum number of leaderless groups in the status, which is polled every second. {@link #groups} has them all. */
+    static final int MAX_LEADERLESS = 1000;
 
     /**
      * Minimum lag for a follower to be listed in the group summary. Shorter lags are normal, because the leader commits
@@ -70,7 +73,7 @@ public final class RaftObserver {
         clock = () -> nanoTime.getAsLong() - start;
         links = new Links(self, clock);
         timeline = new Timeline();
-        snapshots = new Snapshots(clock, this::onSnapshot);
+        snapshots = new Snapshots(clock, links::isDown, this::onSnapshot);
         // Group 0 has its own quota, so that other groups cannot displace its followers.
         single = new ObservedGroup(0, timeline, new Semaphore(ObservedGroup.MAX_MEMBERS), 0);
     }
@@ -95,7 +98,7 @@ public final class RaftObserver {
         if (observed == null) {
             untracked.increment();
         } else {
-            observed.observe(from, to, message, links.epoch(), now);
+            observed.observe(from, to, message, links, now);
         }
     }
 
@@ -196,10 +199,25 @@ public final class RaftObserver {
                 group.followers(),
                 List.copyOf(members.unreachable()),
                 List.copyOf(members.withoutNode()),
+                Optional.of(List.copyOf(members.unknownTo())).filter(ids -> !ids.isEmpty()),
+                Optional.of(true).filter(any -> members.isNotAdded()),
                 timeline.status(),
                 links.outages(),
                 snapshots.status(),
                 all.size() > 1 ? Optional.of(summary(all, members)) : Optional.empty());
+    }
+
+    /** Returns the state of each known group, in the order of their IDs. */
+    public List<RaftStatus.Group> groups() {
+        return views(links.evaluate()).stream()
+                .filter(group -> group.id() != 0 || group.isKnown())
+                .sorted(Comparator.comparing(ObservedGroup.View::id, Long::compareUnsigned))
+                .map(group -> new RaftStatus.Group(
+                        Long.toUnsignedString(group.id()),
+                        group.state(),
+                        group.leader().filter(any -> group.hasLeader()),
+                        group.leader().filter(any -> !group.hasLeader())))
+                .toList();
     }
 
     /** Evicts idle groups and returns views of the rest, starting with group 0. */
@@ -216,7 +234,9 @@ public final class RaftObserver {
 
     private Optional<RaftStatus.Quorum> quorum(ObservedGroup.View group, Links.View members) {
         // A relay has no streams while its local member is down, whereas a sidecar keeps its outbound ones.
-        if (!group.isKnown() || self.filter(members.unreachable()::contains).isPresent()) {
+        if (!group.isKnown()
+                || members.isNotAdded()
+                || self.filter(members.unreachable()::contains).isPresent()) {
             return Optional.empty();
         }
         Optional<Set<MemberId>> known = knownVoters;
@@ -243,8 +263,9 @@ public final class RaftObserver {
                 all.stream()
                         .filter(group -> group.state() == State.LEADERLESS)
                         .sorted(Comparator.comparingDouble(ObservedGroup.View::silentSeconds)
-                                .reversed())
-                        .limit(TOP)
+                                .reversed()
+                                .thenComparing(ObservedGroup.View::id, Long::compareUnsigned))
+                        .limit(MAX_LEADERLESS)
                         .map(group -> new Leaderless(
                                 Long.toUnsignedString(group.id()), group.leader(), group.silentSeconds()))
                         .toList(),

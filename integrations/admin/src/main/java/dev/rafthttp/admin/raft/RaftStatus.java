@@ -19,6 +19,8 @@ import java.util.Optional;
  * @param lastLeader the previous leader, while there is no current leader
  * @param silentSeconds the time since the last leader message, unless the state is {@code led}
  * @param withoutNode the members whose local sidecar has no node
+ * @param unknownTo the members that reject the local member because they do not know it, if there are any
+ * @param notAdded true if there is such a member, and no other has accepted the local member; otherwise absent
  * @param elections the elections in all groups, newest first
  * @param outages the member outages, newest first
  * @param snapshots the snapshots in progress, and then the latest that have ended
@@ -39,6 +41,8 @@ public record RaftStatus(
         List<Follower> followers,
         List<MemberId> unreachable,
         List<MemberId> withoutNode,
+        Optional<List<MemberId>> unknownTo,
+        Optional<Boolean> notAdded,
         List<Election> elections,
         List<Outage> outages,
         List<Snapshot> snapshots,
@@ -180,6 +184,9 @@ public record RaftStatus(
             Map<MemberId, Integer> leaders,
             List<Leaderless> withoutLeader,
             List<Lag> mostLag) {}
+
+    /** An element of {@code GET /v1/groups}. The components mean what they do for group 0. */
+    public record Group(String group, State state, Optional<MemberId> leader, Optional<MemberId> lastLeader) {}
 
     /** A group without a leader. */
     public record Leaderless(String group, Optional<MemberId> lastLeader, double silentSeconds) {}

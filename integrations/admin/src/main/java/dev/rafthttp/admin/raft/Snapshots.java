@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -41,6 +42,7 @@ final class Snapshots {
     private static final int MAX_ENDED = 32;
 
     private final LongSupplier clock;
+    private final Predicate<MemberId> isDown;
     private final Consumer<ObservedSnapshot> onActivity;
     private final Map<Object, Source> sources = new ConcurrentHashMap<>();
 
@@ -53,7 +55,8 @@ final class Snapshots {
     private record Source(MemberId member, MemberId peer, Supplier<List<SnapshotProgress>> transfers) {}
 
     /** @param onActivity told of a snapshot whenever it may have moved data */
-    Snapshots(LongSupplier clock, Consumer<ObservedSnapshot> onActivity) {
+    Snapshots(LongSupplier clock, Predicate<MemberId> isDown, Consumer<ObservedSnapshot> onActivity) {
+        this.isDown = isDown;
         this.clock = clock;
         this.onActivity = onActivity;
     }
@@ -86,7 +89,8 @@ final class Snapshots {
     }
 
     void failed(MemberId from, Envelope snapshot, String error) {
-        track(SnapshotId.of(snapshot.peer(), snapshot)).failed(from, true, error, clock.getAsLong());
+        boolean isOutage = Chunks.partOf(snapshot.message()) == Chunks.OFFER || isDown.test(snapshot.peer());
+        track(SnapshotId.of(snapshot.peer(), snapshot)).failed(from, true, error, isOutage, clock.getAsLong());
     }
 
     /**
@@ -112,6 +116,7 @@ final class Snapshots {
         }
         Map<ObservedSnapshot, Map<MemberId, List<SnapshotProgress>>> listed = new LinkedHashMap<>();
         synchronized (this) {
+            forgetSupersededOffers();
             all.forEach(snapshot -> listed.put(snapshot, Map.of()));
         }
         inFlight.forEach((key, transfers) -> listed.put(track(key), transfers));
@@ -132,6 +137,21 @@ final class Snapshots {
                         .reversed());
         return Stream.concat(byEnded.getOrDefault(false, List.of()).stream(), ended)
                 .toList();
+    }
+
+    /** Forgets the snapshots that a leader offered during an outage, once the member has received a newer one. */
+    @GuardedBy("this") private void forgetSupersededOffers() {
+        Map<List<?>, Long> newest = new HashMap<>();
+        all.stream()
+                .filter(ObservedSnapshot::hasMovedData)
+                .map(ObservedSnapshot::key)
+                .forEach(key -> newest.merge(List.of(key.to(), key.group()), key.index(), Math::max));
+        all.removeIf(snapshot -> {
+            SnapshotId key = snapshot.key();
+            return snapshot.hasOnlyOutageFailures()
+                    && newest.getOrDefault(List.of(key.to(), key.group()), 0L) > key.index()
+                    && latest.remove(key, snapshot);
+        });
     }
 
     private final class Transfers implements InternalListener {
@@ -172,7 +192,9 @@ final class Snapshots {
             if (event instanceof InternalEvent.SnapshotProgressed progressed) {
                 progressed(progressed.progress());
             } else if (event instanceof InternalEvent.Posted post && post.dataBytes() > 0) {
-                active(SnapshotId.of(peer, post.envelope())).uploaded(member, post.dataBytes(), clock.getAsLong());
+                active(SnapshotId.of(peer, post.envelope()))
+                        .uploaded(
+                                member, Chunks.partOf(post.envelope().message()), post.dataBytes(), clock.getAsLong());
             } else if (event instanceof InternalEvent.SnapshotReported result) {
                 result.failure()
                         .ifPresentOrElse(
@@ -185,9 +207,14 @@ final class Snapshots {
                 long now = clock.getAsLong();
                 result.failure()
                         .ifPresentOrElse(
-                                error -> snapshot.failed(peer, false, error, now),
+                                error -> snapshot.failed(peer, false, error, false, now),
                                 () -> snapshot.delivered(
-                                        peer, false, result.last().bytes(), true, now));
+                                        peer,
+                                        false,
+                                        Chunks.partOf(result.message()),
+                                        result.last().bytes(),
+                                        true,
+                                        now));
             }
         }
 
@@ -201,7 +228,13 @@ final class Snapshots {
             Message message = snapshot.message();
             boolean carriesData = !message.getSnapshot().getData().isEmpty();
             active(SnapshotId.of(to, snapshot))
-                    .delivered(from, from.equals(member), message.getSerializedSize(), carriesData, clock.getAsLong());
+                    .delivered(
+                            from,
+                            from.equals(member),
+                            Chunks.partOf(message),
+                            message.getSerializedSize(),
+                            carriesData,
+                            clock.getAsLong());
         }
     }
 }

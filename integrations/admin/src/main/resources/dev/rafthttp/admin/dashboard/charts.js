@@ -24,6 +24,11 @@ function styleOf({ name, color: own }) {
   return { color: own ?? COLORS[name.replace(/Resp$/, "")] ?? "gray", dash: name.endsWith("Resp") ? DASH : [] };
 }
 
+/** Includes the color, so that a line and its legend are both redrawn when it changes. */
+function keyOf(line) {
+  return `${line.name} ${styleOf(line).color}`;
+}
+
 function color(name) {
   return getComputedStyle(document.documentElement).getPropertyValue(`--${name}`).trim();
 }
@@ -71,7 +76,7 @@ export class Chart {
       (a, b) => (b.values.at(-1) ?? 0) - (a.values.at(-1) ?? 0) || (a.name < b.name ? -1 : 1),
     );
     const width = Math.floor(this.#canvas.clientWidth);
-    const wanted = [width, color("ink"), range, ...lines.map((each) => each.name).sort()].join();
+    const wanted = [width, color("ink"), range, ...lines.map(keyOf).sort()].join();
     const drawn = [...lines].sort((a, b) => (a.name < b.name ? -1 : 1));
     this.#data = [times, ...drawn.map((each) => each.values)];
     if (width > 0 && wanted !== this.#renderedKey) {
@@ -84,7 +89,7 @@ export class Chart {
     children(
       this.#legend,
       this.#hasNumbers ? sorted : drawn.filter((each) => each.name),
-      (each) => each.name,
+      keyOf,
       (each) => element("li", {}, swatch(styleOf(each)), element("span", {}, each.name), element("b")),
       (row, each) => write(row.lastChild, this.#hasNumbers ? rate(each.values.at(-1)) : ""),
     );

@@ -7,7 +7,7 @@ import { addEvent, forgetEvents, showEvents } from "./events.js";
 import { showLinks } from "./links.js";
 import { History, WINDOW_SECONDS, bytesOf, clusterOf } from "./model.js";
 import { draw } from "./picture.js";
-import { showRaft } from "./raft.js";
+import { findGroups, showRaft } from "./raft.js";
 import { showSnapshots } from "./snapshots.js";
 import { showTable, stated, text } from "./table.js";
 import { tap } from "./tap.js";
@@ -462,7 +462,9 @@ window.addEventListener("hashchange", () => {
 });
 new ResizeObserver(show).observe($("who").parentElement);
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", show);
-tap((id) => cluster?.nameOf(id) ?? id);
+const nameOf = (id) => cluster?.nameOf(id) ?? id;
+tap(nameOf);
+findGroups(nameOf);
 
 for (;;) {
   await isShown();

@@ -170,7 +170,10 @@ export function clusterOf(status, isCurrent) {
   return cluster;
 }
 
-function stateOf(link_, { unreachable, withoutNode }) {
+function stateOf(link_, { unreachable, withoutNode, unknownTo }) {
+  if (unknownTo?.includes(link_.to)) {
+    return ["warn", "not added yet"];
+  }
   if (unreachable.includes(link_.to) || unreachable.includes(link_.from)) {
     return ["bad", "unreachable"];
   }

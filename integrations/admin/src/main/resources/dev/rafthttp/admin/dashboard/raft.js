@@ -1,5 +1,6 @@
 // Renders the inferred Raft state: leader, quorum, followers, elections and groups.
 
+import { failure, fetchJson } from "./api.js";
 import { $, children, element, mark, narrow, write } from "./dom.js";
 import { showTable, stated, text } from "./table.js";
 import { count, perSecond, plural, span, time } from "./words.js";
@@ -164,6 +165,9 @@ function showGroups({ raft: { groups }, members, nameOf }) {
   );
   write($("groups-title"), plural(led + quiet + leaderless + unknown, "1 group", "# groups"));
   write($("groups-facts"), parts.filter(Boolean).join(" · "));
+  const listed = groups.withoutLeader.length;
+  const part = listed < leaderless ? `: ${count(listed)} of ${count(leaderless)}; all are at v1/groups` : "";
+  write($("leaderless-title"), `Without a leader${part}`);
   const share = (cell, { id, name }) => {
     if (!cell.firstChild) {
       cell.append(element("progress"), element("b"));
@@ -205,6 +209,27 @@ function showGroups({ raft: { groups }, members, nameOf }) {
     groups.mostLag,
     (each) => `${each.group} ${each.member}`,
   );
+}
+
+function describeGroup({ state, leader, lastLeader }, nameOf) {
+  if (leader) {
+    return `is led by ${nameOf(leader)}${state === "quiet" ? ", which is quiet" : ""}`;
+  }
+  const was = lastLeader ? `; it was led by ${nameOf(lastLeader)}` : "";
+  return (state === "leaderless" ? "has no leader" : "has an unknown leader") + was;
+}
+
+/** Looks up a group on request, because there may be too many for each status. */
+export function findGroups(nameOf) {
+  $("find").onsubmit = async (event) => {
+    event.preventDefault();
+    const id = BigInt($("find-group").value).toString();
+    const words = await fetchJson("v1/groups").then(({ groups }) => {
+      const found = groups.find((each) => each.group === id);
+      return `Group ${id} ${found ? describeGroup(found, nameOf) : "has sent no message here in five minutes"}`;
+    }, failure);
+    write($("find-result"), words);
+  };
 }
 
 export function showRaft(cluster) {

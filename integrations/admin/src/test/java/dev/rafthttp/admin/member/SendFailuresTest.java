@@ -83,4 +83,14 @@ class SendFailuresTest {
 
         assertThat(problems()).singleElement().asString().contains("snapshot_failing", "group 7", "disk full");
     }
+
+    @Test
+    void shouldForgetSnapshotFailuresWhenPeerReturns() {
+        failures.snapshotEnded(PEER, 7, "connection refused");
+        failures.snapshotEnded(PEER, 7, "connection refused");
+
+        peer.onEvent(new PeerEvent.ActiveChanged(true));
+
+        assertThat(problems()).isEmpty();
+    }
 }

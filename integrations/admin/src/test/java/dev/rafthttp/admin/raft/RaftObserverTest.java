@@ -295,7 +295,8 @@ class RaftObserverTest extends ObserverFixture {
         Groups groups = observer.status().groups().orElseThrow();
         assertThat(groups.states()).containsEntry(State.LEADERLESS, GroupTable.MAX_GROUPS);
         assertThat(groups.untrackedMessages()).isEqualTo(5);
-        assertThat(groups.withoutLeader()).hasSize(10);
+        assertThat(groups.withoutLeader()).hasSize(RaftObserver.MAX_LEADERLESS);
+        assertThat(observer.groups()).hasSize(GroupTable.MAX_GROUPS);
         assertThat(observer.status().elections()).hasSize(Timeline.MAX_ELECTIONS);
     }
 

@@ -17,8 +17,10 @@ import dev.rafthttp.admin.raft.RaftStatus.Snapshot;
 import dev.rafthttp.fixture.TestStatuses;
 import dev.rafthttp.internal.events.InternalEvent;
 import dev.rafthttp.internal.events.InternalListener;
+import dev.rafthttp.raftpb.ConfState;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.PeerEvent;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +36,7 @@ class SnapshotsTest extends ObserverFixture {
     private static final int CHUNK = 1_000;
 
     private final List<SnapshotProgress> inFlight = new ArrayList<>();
+    private byte sequenceNumber;
 
     private static Message chunk(int bytes) {
         Message.Builder message = message(MsgSnap, 2);
@@ -110,6 +113,7 @@ class SnapshotsTest extends ObserverFixture {
                                     0,
                                     Map.of(),
                                     Optional.empty()),
+                            Message.getDefaultInstance(),
                             Optional.empty()));
             pass(1_000);
             assertThat(problems()).containsExactly("catching_up");
@@ -261,10 +265,133 @@ class SnapshotsTest extends ObserverFixture {
         assertThat(only()).extracting(Snapshot::side, Snapshot::bytes).containsExactly("sending", 10L);
 
         sendChunk(0, Optional.of("refused"));
-        emit(C, A, new InternalEvent.SnapshotReceived(inFlight.get(0), Optional.of("outcome unknown")));
+        emit(
+                C,
+                A,
+                new InternalEvent.SnapshotReceived(
+                        inFlight.get(0), Message.getDefaultInstance(), Optional.of("outcome unknown")));
         inFlight.clear();
         assertThat(only())
                 .extracting(Snapshot::side, Snapshot::state, Snapshot::failures, Snapshot::error)
                 .containsExactly("sending", "failed", 1L, Optional.of("refused"));
+    }
+
+    /** Returns a MicroRaft chunk, or an offer for a negative index. Each has another sequence number. */
+    private Message microRaft(int chunkIndex) {
+        byte[] offer = chunkIndex < 0 ? new byte[] {8, 1} : new byte[] {0x18, (byte) chunkIndex};
+        byte[] context = {0x10, ++sequenceNumber, 0x1a, 2, offer[0], offer[1]};
+        return chunk(chunkIndex < 0 ? 0 : CHUNK).toBuilder()
+                .setContext(ByteString.copyFrom(context))
+                .build();
+    }
+
+    private void sendToC(Message snapshot, Optional<String> failure) {
+        send(A, C, snapshot.toBuilder());
+        emit(A, C, new InternalEvent.SnapshotReported(new Envelope(C, 0, snapshot), failure));
+    }
+
+    private void heartbeatToB() {
+        send(A, B, message(MessageType.MsgHeartbeat, 2));
+        send(B, A, message(MessageType.MsgHeartbeatResp, 2));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 30})
+    void shouldRaiseNoAlarmAtLeaderFromMomentThatMemberReturns(int silentSeconds) {
+        observer = observer(Optional.of(A));
+        commit(0, A, 2, 100, B, C);
+        setLinks(C, false);
+        sendToC(microRaft(-1), Optional.of("unreachable"));
+        pass(silentSeconds * 1_000L);
+        heartbeatToB();
+        assertThat(problems()).containsExactly("unreachable");
+
+        setLinks(C, true);
+        for (int tenth = 0; tenth < 45; tenth++) {
+            if (tenth == 30) {
+                sendToC(microRaft(-1), Optional.empty());
+            }
+            heartbeatToB();
+            assertThat(problems()).as("after %d tenths", tenth).isEmpty();
+            pass(100);
+        }
+
+        pass(1_000);
+        assertThat(problems()).containsExactly("unresponsive");
+    }
+
+    @Test
+    void shouldRaiseNoAlarmAtReturningMemberUntilLeaderHasHadTime() {
+        observer = observer(Optional.of(C));
+        setLinks(C, false);
+        setLinks(C, true);
+        for (int second = 0; second < 5; second++) {
+            send(C, A, message(MsgPreVote, 3));
+            assertThat(problems()).doesNotContain("no_leader", "no_quorum");
+            pass(1_000);
+        }
+        assertThat(problems()).contains("no_leader");
+
+        send(A, C, microRaft(-1).toBuilder());
+
+        assertThat(problems()).isEmpty();
+        assertThat(observer.status().leader()).contains(A);
+    }
+
+    @Test
+    void shouldReportNoLeaderAtOnceWhenAnotherMemberCampaignsToo() {
+        observer = observer(Optional.of(C));
+        setLinks(C, false);
+        setLinks(C, true);
+
+        send(B, C, message(MsgPreVote, 3));
+        send(C, A, message(MsgPreVote, 3));
+
+        assertThat(problems()).contains("no_leader");
+    }
+
+    @Test
+    void shouldShowSizeWithoutResentChunksAndForgetOffersFromOutage() {
+        observer = observer(Optional.of(A));
+        setLinks(C, false);
+        Message.Builder older = microRaft(-1).toBuilder();
+        older.getSnapshotBuilder().getMetadataBuilder().setIndex(INDEX - 100);
+        sendToC(older.build(), Optional.of("unreachable"));
+        sendToC(microRaft(-1), Optional.of("unreachable"));
+        sendToC(microRaft(0), Optional.of("unreachable"));
+        setLinks(C, true);
+
+        for (int chunk : new int[] {0, 1, 0, 1, 2}) {
+            sendToC(microRaft(chunk), Optional.empty());
+        }
+        send(C, A, message(MsgAppResp, 2).setIndex(INDEX + 1));
+
+        assertThat(only())
+                .extracting(Snapshot::state, Snapshot::bytes, Snapshot::failures, Snapshot::error)
+                .containsExactly("finished", 3L * microRaft(0).getSerializedSize(), 0L, Optional.empty());
+    }
+
+    @Test
+    void shouldCountUploadOnceAtBothEndsWhenItIsRepeated() {
+        Message whole = chunk(0).toBuilder()
+                .mergeSnapshot(dev.rafthttp.raftpb.Snapshot.newBuilder()
+                        .setMetadata(SnapshotMetadata.newBuilder()
+                                .setConfState(ConfState.newBuilder().addVoters(1)))
+                        .build())
+                .build();
+        for (int attempt = 0; attempt < 2; attempt++) {
+            emit(
+                    C,
+                    A,
+                    new InternalEvent.SnapshotReceived(
+                            transfer(false, State.WAITING, CHUNK, Map.of()), whole, Optional.empty()));
+        }
+        assertThat(only().bytes()).isEqualTo(CHUNK);
+
+        for (int attempt = 0; attempt < 2; attempt++) {
+            emit(A, C, new InternalEvent.Posted(new Envelope(C, 0, whole), CHUNK));
+            sendToC(whole, Optional.empty());
+        }
+        assertThat(only().bytes()).isEqualTo(CHUNK + whole.getSerializedSize());
     }
 }

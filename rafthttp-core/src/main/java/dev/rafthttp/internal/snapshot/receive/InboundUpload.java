@@ -352,6 +352,7 @@ final class InboundUpload {
             deleteAbandoned();
             Message message = extract(charge, staged.file());
             Envelope snapshot = new Envelope(sender.id(), group, message);
+            meter.setMessage(message);
             sender.posts().countReceived(snapshot);
             owner.execute(() -> beginWait(staged));
             outcome = staged.deliver(sender.posts(), attachment, snapshot, inline);
