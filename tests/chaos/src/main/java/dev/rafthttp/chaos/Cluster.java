@@ -128,12 +128,15 @@ final class Cluster implements AutoCloseable {
         Command.of(docker.removeHelperCommand()).check();
         compose.close();
         if (kind == Kind.OWN) {
-            Docker.buildIfMissing("rafthttp", checkout, progress);
+            Docker.build("rafthttp", checkout, progress);
             // Otherwise the tests would pass on an image from before the user's last change.
             progress.accept("building the nodes, if their file has a build");
             NAMES.forEach(name -> compose.build(kind.node(name)));
             compose.create();
             NAMES.forEach(name -> docker.disableRestarts(compose.container(kind.node(name))));
+        } else if (Docker.buildsImages()) {
+            progress.accept("building the images" + Docker.BUILD_NOTE);
+            compose.build();
         }
         compose.up();
         NAMES.forEach(name -> members.add(member(name)));

@@ -254,6 +254,7 @@ final class ClusterCommand implements Callable<Integer> {
     private String repeatCommand(Kind kind, @Nullable Scenario scenario) {
         String safety = System.getenv("CHECK_SAFETY");
         String program = (safety == null ? "" : "CHECK_SAFETY=" + shellWord(safety) + " ")
+                + (Docker.buildsImages() ? "" : "BUILD_IMAGES=false ")
                 + checkout.resolve("bin/rafthttp-cluster") + " ";
         if (scenario == null) {
             return (program

@@ -71,6 +71,11 @@ final class Compose implements AutoCloseable {
         compose(UP_TIMEOUT, "build", service);
     }
 
+    /** Builds the images of all services from the current sources. */
+    void build() {
+        compose(UP_TIMEOUT, "build");
+    }
+
     /** Creates the containers without starting them. */
     void create() {
         compose(UP_TIMEOUT, "up", "--no-start");

@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 /** Injects and repairs faults in running containers. Not thread-safe. */
 final class Docker {
     static final String HELPER_IMAGE = "rafthttp-helper";
+    static final String BUILD_NOTE = ", which may take minutes after a change; BUILD_IMAGES=false skips this";
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(20);
@@ -90,14 +91,18 @@ final class Docker {
         return docker("inspect", "--format", "{{.State.StartedAt}}", container);
     }
 
-    /** Builds an image from a directory, unless it exists. */
-    static void buildIfMissing(String image, Path directory, Consumer<String> progress) {
-        if (Command.of("docker", "image", "inspect", image)
-                        .timeout(TIMEOUT)
-                        .run()
-                        .status()
-                != 0) {
-            progress.accept("building the image " + image + ", which may take several minutes");
+    /**
+     * Returns whether to build the project's images. Otherwise the tests could pass on one from before the last change.
+     * Docker's cache makes a build quick if the sources are unchanged.
+     */
+    static boolean buildsImages() {
+        return !"false".equals(System.getenv("BUILD_IMAGES"));
+    }
+
+    /** Builds one of the project's images from a directory, unless the user builds them. */
+    static void build(String image, Path directory, Consumer<String> progress) {
+        if (buildsImages()) {
+            progress.accept("building the image " + image + BUILD_NOTE);
             Command.of("docker", "build", "--tag", image, directory)
                     .timeout(BUILD_TIMEOUT)
                     .check();

@@ -12,7 +12,7 @@ final class Prerequisites {
     private Prerequisites() {}
 
     /**
-     * Runs the checks, and builds the helper image if it is missing.
+     * Runs the checks, and builds the helper image.
      *
      * @throws TestFailure naming the first missing prerequisite
      */
@@ -26,7 +26,7 @@ final class Prerequisites {
         require("Docker Compose is not installed", Command.of(composeVersion)::check);
         require(
                 "cannot build the image " + Docker.HELPER_IMAGE,
-                () -> Docker.buildIfMissing(Docker.HELPER_IMAGE, checkout.resolve("deploy/docker/helper"), progress));
+                () -> Docker.build(Docker.HELPER_IMAGE, checkout.resolve("deploy/docker/helper"), progress));
         require("cannot run iptables in a container with NET_ADMIN, which partitions need", Docker::checkIptables);
         Path logs = checkout.resolve(Cluster.LOG_DIRECTORY);
         if (!Files.isWritable(logs)) {
