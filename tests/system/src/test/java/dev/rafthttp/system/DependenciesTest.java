@@ -8,6 +8,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static dev.rafthttp.system.ShippedModule.CLASSES;
 import static dev.rafthttp.system.ShippedModule.in;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.concurrent.WriteScheduler;
@@ -44,6 +45,14 @@ class DependenciesTest {
                 .should()
                 .dependOnClassesThat(resideInAPackage("dev.rafthttp..").and(not(in(module.allowedModules()))))
                 .check(CLASSES);
+    }
+
+    /** With the previous test, this keeps every class from using a directory above its own. */
+    @ParameterizedTest
+    @EnumSource
+    void shouldAllowNoDependencyOnHigherDirectory(ShippedModule module) {
+        assertThat(module.layer()).isNotNegative();
+        assertThat(module.allowedModules()).allMatch(used -> used.layer() >= module.layer());
     }
 
     /** Applications may share utilities with the library, but drive it through one internal interface. See ADR 1. */

@@ -36,12 +36,31 @@ enum ShippedModule {
     static final JavaClasses CLASSES = new ClassFileImporter()
             .importPaths(Stream.of(values()).map(module -> module.classes).toList());
 
+    /** The top-level directories. Each may depend only on itself and those that follow. */
+    private static final List<String> LAYERS = List.of(
+            "examples",
+            "apps",
+            "extras",
+            "rafthttp-sidecar",
+            "integrations",
+            "rafthttp-server",
+            "clients",
+            "rafthttp-client",
+            "rafthttp-core");
+
+    private final String directory;
     private final Path classes;
     private final List<ShippedModule> dependencies;
 
     ShippedModule(String directory, ShippedModule... dependencies) {
+        this.directory = directory;
         this.classes = Checkout.resolve(directory).resolve("target/classes");
         this.dependencies = List.of(dependencies);
+    }
+
+    /** Returns the position of this module's top-level directory in {@link #LAYERS}, or -1. */
+    int layer() {
+        return LAYERS.indexOf(Path.of(directory).getName(0).toString());
     }
 
     /** Returns this module and its allowed transitive dependencies. */
