@@ -8,6 +8,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.LogLines;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -23,6 +24,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Verifies that {@code --check-config} predicts a start, and disturbs no running process. */
@@ -188,5 +190,22 @@ class CheckConfigTest {
 
         assertThat(result.status()).isEqualTo(2);
         assertThat(result.err()).hasSizeLessThan(2100);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                SIDECAR + "--listen-peer-urls=http://0.0.0.0:1 | internal.http.PlainPortWarning | has no TLS",
+                SIDECAR + "--initial-cluster-token=a\u00a0 | cli.options.ClusterOptions | U+00A0 NO-BREAK SPACE",
+                "sidecar --name=a --initial-cluster=a=http://$PEER,b=http://192.0.2.1:1"
+                        + " | internal.client.LoopbackCheck | listens only on loopback"
+            })
+    void shouldLogWarningsOfStart(String command, String source, String warning) {
+        try (LogLines log = LogLines.named("dev.rafthttp." + source)) {
+            assertThat(run(command + " --check-config").status()).isZero();
+
+            assertThat(log.warnings()).singleElement().asString().contains(warning);
+        }
     }
 }
