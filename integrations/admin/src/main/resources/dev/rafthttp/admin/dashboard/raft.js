@@ -166,8 +166,8 @@ function showGroups({ raft: { groups }, members, nameOf }) {
   write($("groups-title"), plural(led + quiet + leaderless + unknown, "1 group", "# groups"));
   write($("groups-facts"), parts.filter(Boolean).join(" · "));
   const listed = groups.withoutLeader.length;
-  const part = listed < leaderless ? `: ${count(listed)} of ${count(leaderless)}; all are at v1/groups` : "";
-  write($("leaderless-title"), `Without a leader${part}`);
+  const part = listed < leaderless ? ` of ${count(leaderless)}; all are at v1/groups` : "";
+  write($("leaderless-title"), `Without a leader: ${count(listed)}${part}`);
   const share = (cell, { id, name }) => {
     if (!cell.firstChild) {
       cell.append(element("progress"), element("b"));
