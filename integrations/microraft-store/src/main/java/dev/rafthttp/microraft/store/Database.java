@@ -1,10 +1,14 @@
 package dev.rafthttp.microraft.store;
 
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.io.SafeFiles;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.rocksdb.Checkpoint;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
@@ -20,7 +24,7 @@ final class Database implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberStore.class);
     private static final byte[] ONE = Keys.encodeCount(1);
 
-    private final StoreDirectory directory;
+    private final Path directory;
     private final CompletableFuture<IOException> failure = new CompletableFuture<>();
     private final RocksOptions options = new RocksOptions();
     private final WriteOptions unsynced = new WriteOptions();
@@ -37,27 +41,36 @@ final class Database implements AutoCloseable {
         void sync(RocksDB rocks) throws RocksDBException;
     }
 
-    Database(StoreDirectory directory, Sync sync) throws IOException, RocksDBException {
-        this.directory = directory;
+    /**
+     * Where a database is.
+     *
+     * @param directory contains the {@link SyncedNote}, and is named in errors
+     * @param files contains RocksDB's files
+     * @param member names the threads
+     */
+    record Location(Path directory, Path files, MemberId member) {}
+
+    /** @param synced the number of batches that the database must contain */
+    Database(Location location, long synced, Sync sync) throws IOException, RocksDBException {
+        directory = location.directory;
         this.sync = sync;
-        try (VerifiedDatabase verified =
-                new VerifiedDatabase(directory.database(), SyncedNote.read(directory.note()))) {
+        try (VerifiedDatabase verified = new VerifiedDatabase(location.files, synced)) {
             batches = verified.batches();
             verified.manifest().cutTornPart();
-            note = new SyncedNote(directory.note());
+            note = new SyncedNote(directory.resolve(SyncedNote.FILE));
         } catch (Throwable e) {
             closeOptions();
             throw e;
         }
         try {
             // Recovery writes the log into a synced table, so all that can be read from now on is durable.
-            rocks = RocksDB.open(options.get(), directory.database().toString());
+            rocks = RocksDB.open(options.get(), location.files.toString());
         } catch (Throwable e) {
             closeOptions();
             note.close();
             throw e;
         }
-        String threads = "microraft-" + directory.member();
+        String threads = "microraft-" + location.member;
         reclaimer = new SpaceReclaimer(rocks, threads + "-compaction", this::fail);
         backgroundFailures = new BackgroundFailures(rocks, threads + "-store-check", options::lastError, this::fail);
     }
@@ -83,6 +96,25 @@ final class Database implements AutoCloseable {
             // After a failed sync, the kernel may have dropped the data, so a second sync would prove nothing.
             fail(e);
             checkUsable();
+        }
+    }
+
+    /** Copies all synced batches into an empty directory while writes continue, and verifies the copy. */
+    void copyTo(Path target) throws IOException, RocksDBException {
+        long synced = Keys.decodeCount(rocks.get(Keys.BATCH_COUNT));
+        // RocksDB insists on creating the directory, and would let other users read it.
+        Path created = target.resolve("checkpoint");
+        try (Checkpoint checkpoint = Checkpoint.create(rocks)) {
+            checkpoint.createCheckpoint(created.toString());
+        }
+        for (Path file : SafeFiles.list(created).keySet()) {
+            Files.move(file, target.resolve(file.getFileName()));
+        }
+        Files.delete(created);
+        try (VerifiedDatabase copy = new VerifiedDatabase(target, synced);
+                SyncedNote copied = new SyncedNote(target.resolve(SyncedNote.FILE))) {
+            copied.write(copy.batches());
+            copied.sync();
         }
     }
 

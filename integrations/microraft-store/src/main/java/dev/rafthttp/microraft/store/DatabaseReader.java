@@ -16,10 +16,10 @@ import org.rocksdb.Slice;
 final class DatabaseReader {
     private final RocksDB rocks;
 
-    /** Receives the values in a range of keys. */
+    /** Receives numbered values in order. */
     @FunctionalInterface
-    interface Visitor {
-        void visit(long index, ByteString value) throws IOException;
+    interface Visitor<T> {
+        void visit(long index, T value) throws IOException;
     }
 
     DatabaseReader(RocksDB rocks) {
@@ -57,7 +57,7 @@ final class DatabaseReader {
     }
 
     /** Visits the values in a range in order, with their pieces joined. Skips the last one if it is incomplete. */
-    void scan(Keys.Range range, Visitor visitor) throws IOException, RocksDBException {
+    void scan(Keys.Range range, Visitor<ByteString> visitor) throws IOException, RocksDBException {
         try (Slice end = new Slice(range.end);
                 ReadOptions bounded =
                         new ReadOptions().setIterateUpperBound(end).setFillCache(false);

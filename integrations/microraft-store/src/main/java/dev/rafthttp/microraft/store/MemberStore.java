@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.microraft.MemberEndpoint;
 import dev.rafthttp.microraft.OperationCodec;
 import dev.rafthttp.microraft.ReplicaStorage;
 import dev.rafthttp.microraft.internal.SharedStore;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongFunction;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
@@ -35,7 +37,10 @@ import org.rocksdb.RocksDBException;
  * <p>The first write or sync that fails terminates every replica of the store, and is not retried. Close the member
  * and the store, repair the disk, and open both again.
  *
- * <p>The store uses at most 128 MiB of native memory, however many groups it has. Unless RocksDB's native library
+ * <p>The store uses at most 128 MiB of native memory, however many groups it has, and as much again while it verifies a
+ * backup.
+ *
+ * <p>Unless RocksDB's native library
  * is in {@code java.library.path}, it is unpacked into {@code ROCKSDB_SHAREDLIB_DIR} or {@code java.io.tmpdir}.
  */
 public final class MemberStore implements AutoCloseable {
@@ -49,6 +54,9 @@ public final class MemberStore implements AutoCloseable {
 
     /** A log removes itself when it is closed. */
     private final Map<Long, ReplicaLog> reserved = new ConcurrentHashMap<>();
+
+    /** Held during a backup, so that it delays {@link #close} but not the start of a group. Acquired first. */
+    private final Object backupLock = new Object();
 
     @GuardedBy("this") private boolean isClosed;
 
@@ -88,11 +96,13 @@ public final class MemberStore implements AutoCloseable {
             throws IOException {
         NativeLibrary.load();
         try {
-            StoreDirectory directory =
-                    isNew ? StoreDirectory.create(path, cluster, member) : StoreDirectory.open(path, cluster, member);
+            StoreDirectory directory = isNew
+                    ? StoreDirectory.create(path, new Owner(false, cluster, member), Database::create)
+                    : StoreDirectory.open(path, cluster, member);
             AutoCloseable opened = directory;
             try {
-                MemberStore store = new MemberStore(directory, new Database(directory, sync));
+                Database.Location location = new Database.Location(directory.path(), directory.database(), member);
+                MemberStore store = new MemberStore(directory, new Database(location, directory.syncedBatches(), sync));
                 opened = store;
                 store.findGroups();
                 return store;
@@ -242,9 +252,99 @@ public final class MemberStore implements AutoCloseable {
         }
     }
 
-    /** Closes the store. Close the member first, because a replica that is still running fails. Idempotent. */
+    /**
+     * Backs up all groups while they continue to write, and waits until the backup is verified and durable. It contains
+     * every write that this member had applied before the call. Only its owner can read it, and only {@link #restore}
+     * accepts it. After a crash during the call, the target has a complete backup, or none and can be used again.
+     *
+     * <p>On the store's own file system, most files are hard links, so copy the backup elsewhere. Do not call this on a
+     * replica's thread. Backups of one store run one at a time.
+     *
+     * @param target an empty or missing directory
+     * @throws IllegalStateException if the store is closed
+     * @throws IOException if the target is in use or cannot be written, which does not affect the store, or if the store
+     *     has failed
+     */
+    public void backup(Path target) throws IOException {
+        String failed = "cannot back up the store in " + directory + " to " + target + ": ";
+        synchronized (backupLock) {
+            synchronized (this) {
+                if (isClosed) {
+                    throw new IllegalStateException(failed + "the store is closed");
+                }
+            }
+            try {
+                // A leader applies an entry that its followers have synced, even if it has not itself.
+                writer.syncAll();
+                StoreDirectory.create(
+                                target, new Owner(true, directory.cluster(), directory.member()), database::copyTo)
+                        .close();
+            } catch (IOException | RocksDBException e) {
+                throw new IOException(failed + Database.describe(e), e);
+            }
+        }
+    }
+
+    /**
+     * Checks that {@link #restore} can read a backup or a stopped member's store, by reading all of it.
+     *
+     * @throws IOException if it is incomplete, damaged or in use. The message names the cause
+     */
+    public static void verify(Path source) throws IOException {
+        NativeLibrary.load();
+        try (Restorer restorer = new Restorer(source)) {
+            restorer.verify();
+        } catch (IOException | RocksDBException e) {
+            throw new IOException("cannot verify " + source + ": " + Database.describe(e), e);
+        }
+    }
+
+    /**
+     * Creates the store of a new cluster's only voter, from a backup or from the store of a stopped member. Then {@link
+     * #open} it with the returned cluster ID, and add the other members as learners. They need new stores, and that
+     * voter as their only founder. They may have their former IDs.
+     *
+     * <p>Every stored entry is kept and will be committed, because any of them may have been acknowledged. The former
+     * membership and the tombstones are dropped. The source is unchanged. After a crash during the call, the target has
+     * the complete store, or none and can be used again.
+     *
+     * @param target an empty or missing directory
+     * @param voter the member that will use the store, which need not be the source's member
+     * @return the ID of the new cluster. It is random, so that neither an old member nor another restore can join
+     * @throws IOException if the source is damaged or in use, or the target is not empty. If the target contains a
+     *     store, the message names its cluster
+     */
+    public static ClusterId restore(Path source, Path target, MemberEndpoint voter) throws IOException {
+        return restore(source, target, voter.id(), group -> voter);
+    }
+
+    /**
+     * Like {@link #restore(Path, Path, MemberEndpoint)}, for groups whose replica IDs are not member IDs.
+     *
+     * @param voterOfGroup returns the replica that the member will run in a group
+     */
+    public static ClusterId restore(
+            Path source, Path target, MemberId member, LongFunction<MemberEndpoint> voterOfGroup) throws IOException {
+        NativeLibrary.load();
+        try (Restorer restorer = new Restorer(source)) {
+            return restorer.restore(target, member, voterOfGroup);
+        } catch (IOException | RocksDBException e) {
+            throw new IOException("cannot restore " + source + " to " + target + ": " + Database.describe(e), e);
+        }
+    }
+
+    /**
+     * Closes the store, once a running backup has ended. Close the member first, because a replica that is still running
+     * fails. Idempotent.
+     */
     @Override
-    public synchronized void close() throws IOException {
+    public void close() throws IOException {
+        synchronized (backupLock) {
+            closeOnce();
+        }
+    }
+
+    private synchronized void closeOnce() throws IOException {
         if (isClosed) {
             return;
         }

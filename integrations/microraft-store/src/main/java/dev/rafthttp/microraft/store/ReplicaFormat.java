@@ -15,7 +15,6 @@ import io.microraft.model.persistence.RaftEndpointPersistentState;
 import io.microraft.model.persistence.RaftTermPersistentState;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -122,33 +121,35 @@ final class ReplicaFormat {
         return snapshot == null ? 0 : ByteBuffer.wrap(snapshot).getLong();
     }
 
-    SnapshotEntry readSnapshot(byte[] value, List<Object> contents) throws IOException {
+    SnapshotHeader readSnapshot(byte[] value) throws IOException {
         ByteBuffer header = ByteBuffer.wrap(value);
         long index = header.getLong();
         int term = header.getInt();
-        int count = header.getInt();
-        if (contents.size() != count) {
-            throw new IOException(
-                    "it is damaged: snapshot " + index + " has " + contents.size() + " of its " + count + " chunks");
-        }
-        RaftGroupMembersView members = readMembers(value, SNAPSHOT_HEADER_BYTES);
-        List<SnapshotChunk> chunks = new ArrayList<>();
-        for (Object content : contents) {
-            chunks.add(MODELS.createSnapshotChunkBuilder()
+        int chunkCount = header.getInt();
+        return new SnapshotHeader(index, term, chunkCount, readMembers(value, SNAPSHOT_HEADER_BYTES));
+    }
+
+    /** A snapshot without its chunks. */
+    record SnapshotHeader(long index, int term, int chunkCount, RaftGroupMembersView members) {
+        SnapshotChunk chunk(long number, Object content) {
+            return MODELS.createSnapshotChunkBuilder()
                     .setIndex(index)
                     .setTerm(term)
-                    .setSnapshotChunkIndex(chunks.size())
-                    .setSnapshotChunkCount(count)
+                    .setSnapshotChunkIndex(Math.toIntExact(number))
+                    .setSnapshotChunkCount(chunkCount)
                     .setGroupMembersView(members)
                     .setOperation(content)
-                    .build());
+                    .build();
         }
-        return MODELS.createSnapshotEntryBuilder()
-                .setIndex(index)
-                .setTerm(term)
-                .setGroupMembersView(members)
-                .setSnapshotChunks(chunks)
-                .build();
+
+        SnapshotEntry entry(List<SnapshotChunk> chunks) {
+            return MODELS.createSnapshotEntryBuilder()
+                    .setIndex(index)
+                    .setTerm(term)
+                    .setGroupMembersView(members)
+                    .setSnapshotChunks(chunks)
+                    .build();
+        }
     }
 
     private static final class Bytes implements OperationCodec {

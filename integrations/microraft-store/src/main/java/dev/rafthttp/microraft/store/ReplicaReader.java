@@ -1,13 +1,17 @@
 package dev.rafthttp.microraft.store;
 
 import dev.rafthttp.microraft.MemberEndpoint;
+import dev.rafthttp.microraft.store.DatabaseReader.Visitor;
+import dev.rafthttp.microraft.store.ReplicaFormat.SnapshotHeader;
 import io.microraft.model.log.LogEntry;
-import io.microraft.model.log.SnapshotEntry;
+import io.microraft.model.log.SnapshotChunk;
+import io.microraft.model.persistence.RaftTermPersistentState;
 import io.microraft.persistence.RestoredRaftState;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 
@@ -36,13 +40,23 @@ final class ReplicaReader {
 
     /** Returns the replica's state, with the entries after its snapshot. */
     RestoredRaftState read() throws IOException, RocksDBException {
-        SnapshotEntry snapshot = readSnapshot();
+        SnapshotHeader snapshot = readSnapshotHeader();
+        List<SnapshotChunk> chunks = new ArrayList<>();
+        if (snapshot != null) {
+            scanChunks(snapshot, (number, content) -> chunks.add(snapshot.chunk(number, content)));
+        }
+        List<LogEntry> entries = new ArrayList<>();
+        scanEntries(snapshot, (index, entry) -> entries.add(entry));
         return new RestoredRaftState(
                 format.readEndpoint(require(Keys.ENDPOINT)),
                 format.readMembers(require(Keys.INITIAL_MEMBERS), 0),
-                format.readTerm(database.get(Keys.of(group, Keys.TERM))),
-                snapshot,
-                readEntries(snapshot));
+                readTerm(),
+                snapshot == null ? null : snapshot.entry(chunks),
+                entries);
+    }
+
+    RaftTermPersistentState readTerm() throws IOException, RocksDBException {
+        return format.readTerm(database.get(Keys.of(group, Keys.TERM)));
     }
 
     long replicaId() throws IOException, RocksDBException {
@@ -57,37 +71,45 @@ final class ReplicaReader {
         return value;
     }
 
-    private @Nullable SnapshotEntry readSnapshot() throws IOException, RocksDBException {
+    @Nullable SnapshotHeader readSnapshotHeader() throws IOException, RocksDBException {
         byte[] snapshot = database.get(Keys.of(group, Keys.SNAPSHOT));
-        if (snapshot == null) {
-            return null;
-        }
-        long index = ReplicaFormat.snapshotIndex(snapshot);
-        List<Object> chunks = new ArrayList<>();
-        database.scan(
-                Keys.ofIndexes(group, Keys.CHUNK, index, index), (any, value) -> chunks.add(format.readChunk(value)));
-        return format.readSnapshot(snapshot, chunks);
+        return snapshot == null ? null : format.readSnapshot(snapshot);
     }
 
-    private List<LogEntry> readEntries(@Nullable SnapshotEntry snapshot) throws IOException, RocksDBException {
-        long base = snapshot == null ? 0 : snapshot.getIndex();
-        List<LogEntry> entries = new ArrayList<>();
-        if (snapshot != null) {
-            // MicroRaft stores a leader's snapshot before it discards the entries that conflict with it.
-            database.scan(
-                    Keys.ofIndexes(group, Keys.ENTRY, base, base),
-                    (index, value) -> entries.add(format.readEntry(value)));
-            if (!entries.isEmpty() && entries.remove(0).getTerm() != snapshot.getTerm()) {
-                return List.of();
-            }
+    /** Visits the content of each chunk, with its number. */
+    void scanChunks(SnapshotHeader snapshot, Visitor<Object> visitor) throws IOException, RocksDBException {
+        long index = snapshot.index();
+        AtomicLong count = new AtomicLong();
+        database.scan(
+                Keys.ofIndexes(group, Keys.CHUNK, index, index),
+                (any, value) -> visitor.visit(count.getAndIncrement(), format.readChunk(value)));
+        if (count.get() != snapshot.chunkCount()) {
+            throw new IOException("it is damaged: snapshot " + index + " has " + count + " of its "
+                    + snapshot.chunkCount() + " chunks");
         }
-        database.scan(Keys.ofIndexes(group, Keys.ENTRY, base + 1, Long.MAX_VALUE), (index, value) -> {
-            long expected = base + entries.size() + 1;
-            if (index != expected) {
-                throw new IOException("it is damaged: entry " + expected + " is missing");
+    }
+
+    /** Visits the entries after the snapshot. */
+    void scanEntries(@Nullable SnapshotHeader snapshot, Visitor<LogEntry> visitor)
+            throws IOException, RocksDBException {
+        if (snapshot != null && conflictsWithLog(snapshot)) {
+            return;
+        }
+        AtomicLong last = new AtomicLong(snapshot == null ? 0 : snapshot.index());
+        database.scan(Keys.ofIndexes(group, Keys.ENTRY, last.get() + 1, Long.MAX_VALUE), (index, value) -> {
+            if (index != last.incrementAndGet()) {
+                throw new IOException("it is damaged: entry " + last + " is missing");
             }
-            entries.add(format.readEntry(value));
+            visitor.visit(index, format.readEntry(value));
         });
-        return entries;
+    }
+
+    /** MicroRaft stores a leader's snapshot before it discards the entries that conflict with it. */
+    private boolean conflictsWithLog(SnapshotHeader snapshot) throws IOException, RocksDBException {
+        List<LogEntry> covered = new ArrayList<>();
+        database.scan(
+                Keys.ofIndexes(group, Keys.ENTRY, snapshot.index(), snapshot.index()),
+                (index, value) -> covered.add(format.readEntry(value)));
+        return covered.stream().anyMatch(entry -> entry.getTerm() != snapshot.term());
     }
 }

@@ -4,109 +4,109 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.io.SafeFiles;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.rocksdb.RocksDBException;
 
 /**
- * A store's directory, locked while this object is open. Thread-safe. It contains:
+ * The directory of a store or a backup, locked while this object is open. Thread-safe. It contains:
  *
  * <ul>
- *   <li>{@code db}, RocksDB's files and {@code OWNER}, a line that names the format, the cluster and the member. The
- *       directory is prepared as {@code db.new}, so it is complete if it exists.
- *   <li>{@code synced}, the {@link SyncedNote}.
+ *   <li>{@code db}, RocksDB's files and the {@link Owner}. The directory is prepared as {@code db.new}, so it is
+ *       complete if it exists. If it began with data, its own {@link SyncedNote} counts those batches.
+ *   <li>{@code synced}, the {@link SyncedNote} of a store that has been opened.
  *   <li>{@code lock}, which is empty. RocksDB's own lock would not cover the verification.
  * </ul>
  */
 final class StoreDirectory implements AutoCloseable {
-    private static final int FORMAT = 1;
-    private static final Set<String> EXPECTED = Set.of("db", "db.new", "synced", "lock", "lost+found");
-    private static final Pattern OWNER = Pattern.compile("rafthttp store, format (\\d{1,9}), (.*?)\\R?");
+    private static final Set<String> EXPECTED = Set.of("db", "db.new", SyncedNote.FILE, "lock", "lost+found");
 
-    /** On POSIX systems, a second attempt to lock a file would release the first lock of the same process. */
-    private static final Set<Path> LOCKED = ConcurrentHashMap.newKeySet();
+    private final DirectoryLock lock;
+    private final Owner owner;
 
-    private final Path path;
-    private final ClusterId cluster;
-    private final MemberId member;
-    private final FileChannel lock;
-
-    private StoreDirectory(Path path, ClusterId cluster, MemberId member) throws IOException {
-        this.path = path;
-        this.cluster = cluster;
-        this.member = member;
-        lock = SafeFiles.openPrivate(path.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    /** Writes a database into an empty directory, and syncs it. */
+    @FunctionalInterface
+    interface Content {
+        void write(Path database) throws IOException, RocksDBException;
     }
 
-    /** Locks a directory without a store, and creates the database. */
-    static StoreDirectory create(Path path, ClusterId cluster, MemberId member) throws IOException, RocksDBException {
+    private StoreDirectory(DirectoryLock lock, Owner owner) {
+        this.lock = lock;
+        this.owner = owner;
+    }
+
+    /** Locks an unused directory, and gives it a database. After a crash, it has all of that or counts as unused. */
+    static StoreDirectory create(Path path, Owner owner, Content content) throws IOException, RocksDBException {
         SafeFiles.createDirectories(path);
         checkUnused(path);
-        return lock(path, cluster, member, StoreDirectory::createDatabase);
+        StoreDirectory directory = new StoreDirectory(DirectoryLock.forWriting(path), owner);
+        Path prepared = directory.lock.directory().resolve("db.new");
+        try {
+            // Another process may have been faster.
+            checkUnused(path);
+            SafeFiles.deleteTree(prepared);
+            SafeFiles.createDirectories(prepared);
+            content.write(prepared);
+            owner.write(prepared);
+            SafeFiles.rename(prepared, directory.database());
+            return directory;
+        } catch (Throwable e) {
+            try (directory) {
+                SafeFiles.deleteTree(prepared);
+            } catch (IOException leftover) {
+                e.addSuppressed(leftover);
+            }
+            throw e;
+        }
     }
 
     /** Locks a store's directory, and checks its owner. */
-    static StoreDirectory open(Path path, ClusterId cluster, MemberId member) throws IOException, RocksDBException {
-        if (!isStore(path)) {
-            boolean isMissing = Files.notExists(path);
-            if (!isMissing) {
-                checkUnused(path);
-            }
-            throw new IOException("the directory is " + (isMissing ? "missing" : "empty")
-                    + ". If this is the member's first start, call MemberStore.create. Otherwise its store is lost or"
-                    + " misplaced: correct the path, or replace the member under a new ID");
+    static StoreDirectory open(Path path, ClusterId cluster, MemberId member) throws IOException {
+        Owner owner = readOwner(
+                path,
+                ". If this is the member's first start, call MemberStore.create. Otherwise its store is lost or"
+                        + " misplaced: correct the path, or replace the member under a new ID");
+        if (owner.isBackup()) {
+            throw new IOException("it is a backup, which lacks the member's later votes and entries; pass it to"
+                    + " MemberStore.restore, which makes a new cluster of it");
         }
-        return lock(path, cluster, member, StoreDirectory::checkOwner);
+        Owner expected = new Owner(false, cluster, member);
+        if (!owner.equals(expected)) {
+            throw new IOException("it belongs to " + owner + ", not to " + expected);
+        }
+        return new StoreDirectory(DirectoryLock.forWriting(path), owner);
     }
 
-    private static boolean isStore(Path path) {
-        return Files.exists(path.resolve("db/OWNER"));
+    /** Locks a backup or any member's store, and changes nothing. */
+    static StoreDirectory openForReading(Path path) throws IOException {
+        Owner owner = readOwner(path, ", or its backup was never completed");
+        return new StoreDirectory(DirectoryLock.forReading(path), owner);
     }
 
-    @FunctionalInterface
-    private interface Step {
-        void run(StoreDirectory directory) throws IOException, RocksDBException;
+    private static Owner readOwner(Path path, String ifAbsent) throws IOException {
+        if (hasOwner(path)) {
+            return Owner.read(path.resolve("db"));
+        }
+        boolean isMissing = Files.notExists(path);
+        if (!isMissing) {
+            checkUnused(path);
+        }
+        throw new IOException("the directory is " + (isMissing ? "missing" : "empty") + ifAbsent);
     }
 
-    private static StoreDirectory lock(Path path, ClusterId cluster, MemberId member, Step first)
-            throws IOException, RocksDBException {
-        Path real = path.toRealPath();
-        if (!LOCKED.add(real)) {
-            throw new IOException("it is already open in this process");
-        }
-        StoreDirectory directory;
-        try {
-            directory = new StoreDirectory(real, cluster, member);
-        } catch (Throwable e) {
-            LOCKED.remove(real);
-            throw e;
-        }
-        try {
-            if (directory.lock.tryLock() == null) {
-                throw new IOException("another process is using it");
-            }
-            first.run(directory);
-            return directory;
-        } catch (Throwable e) {
-            directory.close();
-            throw e;
-        }
+    private static boolean hasOwner(Path path) {
+        return Files.exists(path.resolve("db").resolve(Owner.FILE));
     }
 
     /** A mistyped path, or the directory of another kind of store, must not pass for a new member's. */
     private static void checkUnused(Path path) throws IOException {
-        if (isStore(path)) {
-            throw new IOException("it already contains one; after a member's first start, call MemberStore.open");
+        if (hasOwner(path)) {
+            Owner owner = Owner.read(path.resolve("db"));
+            throw new IOException("the directory already contains the " + owner.kind() + " of " + owner
+                    + (owner.isBackup() ? "" : ", which MemberStore.open opens"));
         }
-        if (Files.exists(path.resolve("db")) || Files.exists(path.resolve("synced"))) {
+        if (Files.exists(path.resolve("db")) || Files.exists(path.resolve(SyncedNote.FILE))) {
             throw new IOException("it is damaged, or not a store: db/OWNER is missing");
         }
         for (Path file : SafeFiles.list(path).keySet()) {
@@ -117,71 +117,42 @@ final class StoreDirectory implements AutoCloseable {
         }
     }
 
-    private void checkOwner() throws IOException {
-        byte[] line = SafeFiles.read(database().resolve("OWNER"), 1 << 10).orElse(new byte[0]);
-        Matcher owner = OWNER.matcher(new String(line, StandardCharsets.UTF_8));
-        if (!owner.matches()) {
-            throw new IOException("it is damaged: db/OWNER does not name a format and a member");
+    /** Returns how many batches the database must contain. */
+    long syncedBatches() throws IOException {
+        long initial = SyncedNote.read(database().resolve(SyncedNote.FILE));
+        if (initial == SyncedNote.ABSENT && owner.isBackup()) {
+            throw new IOException("it is damaged: db/" + SyncedNote.FILE + " is missing or unreadable");
         }
-        if (Integer.parseInt(owner.group(1)) != FORMAT) {
-            throw new IOException(
-                    "it has format version " + owner.group(1) + ", but this build supports only version " + FORMAT);
-        }
-        if (!owner.group(2).equals(owner())) {
-            throw new IOException("it belongs to " + owner.group(2) + ", not to " + owner());
-        }
-    }
-
-    private String owner() {
-        return "member " + member + " of cluster " + cluster;
-    }
-
-    private void createDatabase() throws IOException, RocksDBException {
-        // Another process may have been faster.
-        checkUnused(path);
-        Path prepared = path.resolve("db.new");
-        SafeFiles.deleteTree(prepared);
-        SafeFiles.createDirectories(prepared);
-        Database.create(prepared);
-        Path draft = prepared.resolve("OWNER.new");
-        try (FileChannel file = SafeFiles.openPrivate(draft, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-            ByteBuffer line = StandardCharsets.UTF_8.encode("rafthttp store, format " + FORMAT + ", " + owner() + "\n");
-            while (line.hasRemaining()) {
-                file.write(line);
-            }
-            file.force(true);
-        }
-        SafeFiles.rename(draft, prepared.resolve("OWNER"));
-        SafeFiles.rename(prepared, database());
+        return Math.max(initial, SyncedNote.read(note()));
     }
 
     ClusterId cluster() {
-        return cluster;
+        return owner.cluster();
     }
 
     MemberId member() {
-        return member;
+        return owner.member();
+    }
+
+    Path path() {
+        return lock.directory();
     }
 
     Path database() {
-        return path.resolve("db");
+        return path().resolve("db");
     }
 
     Path note() {
-        return path.resolve("synced");
+        return path().resolve(SyncedNote.FILE);
     }
 
     @Override
     public void close() throws IOException {
-        try {
-            lock.close();
-        } finally {
-            LOCKED.remove(path);
-        }
+        lock.close();
     }
 
     @Override
     public String toString() {
-        return path.toString();
+        return path().toString();
     }
 }

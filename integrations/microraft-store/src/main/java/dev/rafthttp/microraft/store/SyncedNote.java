@@ -18,6 +18,11 @@ import java.util.zip.CRC32C;
  * thread-safe.
  */
 final class SyncedNote implements AutoCloseable {
+    static final String FILE = "synced";
+
+    /** Below every number of batches. */
+    static final long ABSENT = -1;
+
     private static final int BYTES = Long.BYTES + Integer.BYTES;
 
     /** Unlike a channel, it stays open if the application interrupts a replica's thread. */
@@ -29,16 +34,20 @@ final class SyncedNote implements AutoCloseable {
         file = new RandomAccessFile(path.toFile(), "rw");
     }
 
-    /** Returns the noted number, or 0 if the note is missing or torn, and so proves nothing. */
+    /** Returns the noted number, or {@link #ABSENT} if the note is missing or torn, and so proves nothing. */
     static long read(Path path) throws IOException {
         byte[] bytes = Files.exists(path) ? SafeFiles.read(path, BYTES).orElse(new byte[0]) : new byte[0];
         long batches = bytes.length == BYTES ? ByteBuffer.wrap(bytes).getLong() : 0;
-        return Arrays.equals(bytes, encode(batches)) ? batches : 0;
+        return Arrays.equals(bytes, encode(batches)) ? batches : ABSENT;
     }
 
     void write(long batches) throws IOException {
         file.seek(0);
         file.write(encode(batches));
+    }
+
+    void sync() throws IOException {
+        file.getFD().sync();
     }
 
     private static byte[] encode(long batches) {

@@ -35,7 +35,7 @@ final class VerifiedDatabase implements AutoCloseable {
             long synced = Math.max(noted, Keys.decodeCount(rocks.get(Keys.LAST_BATCH)));
             if (batches < synced) {
                 throw new IOException("it has lost synced writes: it contains only " + batches + " of " + synced
-                        + " batches; replace the member under a new ID");
+                        + " batches; replace the member under a new ID, or restore from another source");
             }
         } catch (RocksDBException e) {
             release(opened);

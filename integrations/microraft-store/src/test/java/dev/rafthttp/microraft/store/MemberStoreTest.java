@@ -116,7 +116,7 @@ class MemberStoreTest {
         Map<Path, Integer> created = Directories.hashes(directory);
 
         assertThatThrownBy(() -> MemberStore.create(directory, Models.CLUSTER, Models.MEMBER))
-                .hasMessageContaining("it already contains one");
+                .hasMessageContaining("already contains the store of member 1 of cluster cafe");
         assertThat(Directories.hashes(directory)).isEqualTo(created);
         MemberStore.open(directory, Models.CLUSTER, Models.MEMBER).close();
     }
