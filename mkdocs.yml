@@ -42,6 +42,7 @@ nav:
   - Library:
       - guides/tutorial.md
       - guides/microraft.md
+      - guides/service-operations.md
       - guides/library.md
       - guides/message-formats.md
       - guides/snapshots.md

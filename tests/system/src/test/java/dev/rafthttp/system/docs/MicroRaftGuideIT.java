@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the program that docs/guides/microraft.md prints, and types what that guide tells its reader to. */
+/** Runs the program that docs/guides/microraft.md prints, and types what the guides tell their reader to. */
 @Tag("docs")
 class MicroRaftGuideIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
