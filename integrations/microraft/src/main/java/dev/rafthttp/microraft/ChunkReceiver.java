@@ -18,10 +18,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the large snapshot chunks that {@link MicroRaftTransport} sends as snapshot data. Reassembles the original
+ * Receives the large snapshot chunks that {@link ChunkUploads} sends as snapshot data. Reassembles the original
  * message and passes it to the transport's callback, so that MicroRaft stores the chunk. Thread-safe.
  */
-public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
+final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
     private final Path directory;
     private final @Nullable TemporaryDirectory temporary;
     private volatile SnapshotMemory memory = new SnapshotMemory(SnapshotMemory.DEFAULT_BYTES);
@@ -32,7 +32,7 @@ public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
      * @param directory the directory for incoming chunks, or null for a temporary one that {@link #close} deletes
      * @throws UncheckedIOException if the directory cannot be created
      */
-    public ChunkReceiver(@Nullable Path directory) {
+    ChunkReceiver(@Nullable Path directory) {
         try {
             if (directory == null) {
                 temporary = TemporaryDirectory.create("rafthttp-uploads");

@@ -3,20 +3,19 @@ package dev.rafthttp.microraft;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.microraft.internal.node.Payload;
 import dev.rafthttp.microraft.proto.MessageContext;
 import dev.rafthttp.raftpb.Message;
-import io.microraft.RaftEndpoint;
-import io.microraft.model.log.SnapshotChunk;
-import io.microraft.model.message.InstallSnapshotRequest;
+import dev.rafthttp.raftpb.MessageType;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,13 +41,11 @@ final class ChunkUploads {
     private static final long MAX_BYTES =
             Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 4);
 
-    private final RaftpbMapping mapping;
-    private final Function<Message, Envelope> wrap;
     private final RaftTransport transport;
 
-    @GuardedBy("this") private final Map<RaftEndpoint, Key> inFlight = new HashMap<>();
+    @GuardedBy("this") private final Map<MemberId, Key> inFlight = new HashMap<>();
 
-    @GuardedBy("this") private final Map<RaftEndpoint, Upload> next = new HashMap<>();
+    @GuardedBy("this") private final Map<MemberId, Upload> next = new HashMap<>();
 
     /**
      * Identifies a chunk upload.
@@ -56,7 +53,7 @@ final class ChunkUploads {
      * @param term the term of the message. It is part of the key because the receiver ignores chunks that were sent in
      *     an earlier term
      */
-    private record Key(int term, long snapshotIndex, int chunkIndex) {}
+    private record Key(long term, long snapshotIndex, int chunkIndex) {}
 
     /**
      * A chunk upload. The message describes the snapshot but does not contain the chunk itself. A receiver that ignores
@@ -66,41 +63,47 @@ final class ChunkUploads {
      */
     private record Upload(Key key, Envelope envelope, ByteString data) {}
 
-    /** @param wrap puts a message in the group's envelope. It may call the application, and throw */
-    ChunkUploads(RaftpbMapping mapping, Function<Message, Envelope> wrap, RaftTransport transport) {
-        this.mapping = mapping;
-        this.wrap = wrap;
+    ChunkUploads(RaftTransport transport) {
         this.transport = transport;
     }
 
+    /** Returns whether a message carries a chunk. A MsgSnap without one offers the snapshot. */
+    static boolean hasChunk(Message message) throws IOException {
+        return message.getType() == MessageType.MsgSnap
+                && MessageContext.parseFrom(message.getContext()).getOffer().hasChunkIndex();
+    }
+
     /**
-     * Sends an install request together with its snapshot chunk. Does not block.
+     * Sends a message with a chunk. Does not block.
      *
      * @param maxMessageBytes the recipient's message size limit, above which even a small chunk is uploaded
      */
-    void send(RaftEndpoint to, InstallSnapshotRequest request, SnapshotChunk chunk, long maxMessageBytes)
-            throws IOException {
-        Key key = new Key(request.getTerm(), chunk.getIndex(), chunk.getSnapshotChunkIndex());
+    void send(Envelope envelope, long maxMessageBytes) throws IOException {
+        MemberId to = envelope.peer();
+        Message message = envelope.message();
+        Key key = new Key(
+                message.getTerm(),
+                message.getSnapshot().getMetadata().getIndex(),
+                MessageContext.parseFrom(message.getContext()).getOffer().getChunkIndex());
         if (isInFlight(to, key)) {
             return;
         }
-        Message message = mapping.write(to, request);
         if (message.getSnapshot().getData().size() < LARGE_BYTES
-                && message.getSerializedSize() + ToRaftpb.FRAMING_BYTES <= maxMessageBytes) {
-            transport.send(wrap.apply(message));
+                && message.getSerializedSize() + Payload.FRAMING_BYTES <= maxMessageBytes) {
+            transport.send(envelope);
             return;
         }
-        Upload upload = split(key, message);
+        Upload upload = split(key, envelope);
         if (startOrQueue(to, upload)) {
             start(to, upload);
         }
     }
 
-    private synchronized boolean isInFlight(RaftEndpoint to, Key key) {
+    private synchronized boolean isInFlight(MemberId to, Key key) {
         return key.equals(inFlight.get(to));
     }
 
-    private synchronized boolean startOrQueue(RaftEndpoint to, Upload upload) {
+    private synchronized boolean startOrQueue(MemberId to, Upload upload) {
         boolean canStart = inFlight.putIfAbsent(to, upload.key) == null;
         if (!canStart) {
             next.put(to, upload);
@@ -108,7 +111,7 @@ final class ChunkUploads {
         return canStart;
     }
 
-    private synchronized @Nullable Upload pollNext(RaftEndpoint to) {
+    private synchronized @Nullable Upload pollNext(MemberId to) {
         Upload upload = next.remove(to);
         if (upload == null) {
             inFlight.remove(to);
@@ -118,7 +121,7 @@ final class ChunkUploads {
         return upload;
     }
 
-    private void start(RaftEndpoint to, Upload upload) {
+    private void start(MemberId to, Upload upload) {
         // Failures are logged by the transport.
         transport.sendSnapshot(upload.envelope, SnapshotSource.of(upload.data)).whenComplete((done, failure) -> {
             Upload waiting = pollNext(to);
@@ -128,7 +131,8 @@ final class ChunkUploads {
         });
     }
 
-    private Upload split(Key key, Message whole) throws IOException {
+    private static Upload split(Key key, Envelope envelope) throws IOException {
+        Message whole = envelope.message();
         MessageContext.Builder context = MessageContext.parseFrom(whole.getContext()).toBuilder();
         context.getOfferBuilder().clearChunkIndex();
         Message.Builder message = whole.toBuilder().setContext(context.build().toByteString());
@@ -137,7 +141,7 @@ final class ChunkUploads {
                 ByteBuffer.allocate(Integer.BYTES).putInt(key.chunkIndex).array());
         return new Upload(
                 key,
-                wrap.apply(message.build()),
+                new Envelope(envelope.peer(), envelope.group(), message.build()),
                 index.concat(whole.getSnapshot().getData()));
     }
 

@@ -2,13 +2,14 @@ package dev.rafthttp.microraft;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.internal.concurrent.ContextLoader;
+import dev.rafthttp.microraft.internal.node.Codec;
 import java.io.IOException;
 
 /**
  * Calls a codec with one context class loader on every thread. A codec that resolves classes by name would otherwise
  * succeed or fail depending on the thread that carries a message. Immutable.
  */
-final class ContextLoaderCodec implements OperationCodec {
+final class ContextLoaderCodec implements Codec {
     private final ContextLoader loader = ContextLoader.current();
     private final OperationCodec codec;
 

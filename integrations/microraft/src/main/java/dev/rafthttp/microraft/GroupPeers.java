@@ -4,11 +4,14 @@ import dev.rafthttp.MemberId;
 import io.microraft.RaftEndpoint;
 import io.microraft.report.RaftNodeReport;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,33 +24,42 @@ final class GroupPeers {
     private final ManagedLink link;
     private final Map<MemberId, Added> added = new ConcurrentHashMap<>();
     private final Set<MemberId> removed = ConcurrentHashMap.newKeySet();
+
+    /** The endpoints whose URLs take precedence over those in the log. */
+    private final Map<MemberId, MemberEndpoint> current = new HashMap<>();
+
     private Set<RaftEndpoint> members = Set.of();
     private Set<RaftEndpoint> committed = Set.of();
     private volatile @Nullable RaftEndpoint leader;
 
     private record Added(MemberEndpoint member, boolean isLearner) {}
 
-    /** Adds the initial members as peers. */
-    GroupPeers(MemberEndpoint local, Collection<MemberEndpoint> initial, ManagedLink link) {
+    /**
+     * Adds the initial members as peers.
+     *
+     * @param moved members whose URLs replace those in the log and among the initial members
+     */
+    GroupPeers(
+            MemberEndpoint local,
+            Collection<MemberEndpoint> initial,
+            Collection<MemberEndpoint> moved,
+            ManagedLink link) {
         this.local = local;
         this.link = link;
+        Stream.of(initial, moved, List.of(local))
+                .flatMap(Collection::stream)
+                .filter(member -> !member.urls().isEmpty())
+                .forEach(member -> current.put(member.id(), member));
         members = Set.copyOf(initial);
         committed = members;
-        initial.forEach(this::add);
-    }
-
-    /** Adds an endpoint as a peer if it has URLs and is not a peer yet. */
-    void add(RaftEndpoint endpoint) {
-        if (endpoint instanceof MemberEndpoint member && !added.containsKey(member.id())) {
-            put(member, false);
-        }
+        initial.forEach(member -> put(member, false));
     }
 
     private void put(MemberEndpoint member, boolean isLearner) {
         Added known = added.get(member.id());
-        Added peer = new Added(known == null ? member : known.member, isLearner);
+        Added peer = new Added(known == null ? current.getOrDefault(member.id(), member) : known.member, isLearner);
         // The log never records a move. Its URLs would cut this member off from a leader that has moved since.
-        if (known == null && member.equals(leader) && link.isRemoteElsewhere(member)) {
+        if (known == null && member.equals(leader) && link.isRemoteElsewhere(peer.member)) {
             return;
         }
         if (!peer.member.urls().isEmpty() && !removed.contains(member.id()) && !peer.equals(known)) {

@@ -1,24 +1,32 @@
 package dev.rafthttp.microraft;
 
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.internal.node.NodeProblems;
+import dev.rafthttp.microraft.internal.node.HeapBudget;
+import dev.rafthttp.microraft.internal.node.NodeHost;
 import java.io.IOException;
-import java.util.Map;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the {@linkplain Replica replicas} of one member share: the link, the threads, the codec, and what is known about
- * the peers. It is the link's callback, and ignores drops and snapshot results, because MicroRaft retries. Thread-safe.
+ * What the {@linkplain Replica replicas} of one member share: the link, the threads, the codec and the heap. It is the
+ * link's only callback, and ignores the results of snapshots, because a follower requests a missing chunk again.
+ * Thread-safe.
  */
 final class Host implements RaftCallback {
     private static final Logger LOG = LoggerFactory.getLogger(Host.class);
@@ -26,51 +34,53 @@ final class Host implements RaftCallback {
     private final ClusterId cluster;
     private final MemberId id;
     private final Replicas replicas;
-    private final OperationCodec operations;
     private final LongFunction<MemberId> memberOf;
     private final Consumer<RaftTransportException> onFailure;
     private final MemberThreads threads;
-    private final PeerLink link;
+    private final NodeHost.Shared shared;
+    private final Link link;
     private final MessageLimits limits;
+
+    /** Empty if the link has no status. */
+    private final Optional<NodeProblems> problems;
+
     private final Successors successors = new Successors(this::memberOf);
-    private final Map<MemberId, Object> contacts = new ConcurrentHashMap<>();
     private volatile boolean isStarted;
+    private volatile @Nullable RaftTransportException failure;
 
     /** The one replica of a {@link MicroRaftMember}, or those of {@link MicroRaftGroups}. No method blocks. */
     interface Replicas {
-        /** Passes a message to the replica that it is for. */
-        void process(Envelope envelope) throws IOException;
+        /** Passes a message to the replica that it is for. See {@link RaftCallback#process}. */
+        CompletionStage<Void> process(Envelope envelope) throws IOException;
+
+        Collection<Replica> all();
+
+        @Nullable Replica of(long group);
 
         /** See {@link RaftCallback#isIdRemoved}. */
         boolean isRemoved(MemberId member);
-
-        CompletableFuture<Void> transferLeadership();
 
         /** Terminates all replicas for good, and returns a future that completes when they have terminated. */
         CompletableFuture<?> terminate();
     }
 
-    /**
-     * Builds the link without starting it. Must be called on the thread whose context class loader the application needs.
-     *
-     * @param memberOf maps a replica ID to the member that hosts the replica
-     */
-    Host(
-            LinkOptions links,
-            Replicas replicas,
-            OperationCodec operations,
-            LongFunction<MemberId> memberOf,
-            int poolSize,
-            Consumer<RaftTransportException> onFailure) {
+    /** Builds the link without starting it. Must be called on the thread whose context class loader the application needs. */
+    Host(LinkOptions links, HostOptions options, Replicas replicas, OperationCodec operations) {
         cluster = links.cluster();
         id = links.local().id();
         this.replicas = replicas;
-        this.operations = new ContextLoaderCodec(operations);
-        this.memberOf = memberOf;
-        this.onFailure = onFailure;
-        threads = new MemberThreads(id, poolSize);
-        link = links.build(new LinkOptions.Owner(this, replicas::transferLeadership, this::fail));
-        limits = new MessageLimits(link instanceof LibraryLink ours ? ours.transport() : null);
+        memberOf = options.memberOf;
+        onFailure = options.onFailure;
+        threads = new MemberThreads(id, options.threads);
+        shared = new NodeHost.Shared(
+                new ContextLoaderCodec(operations),
+                Objects.requireNonNullElse(options.timers, threads),
+                new HeapBudget(options.heapBytes),
+                List.copyOf(options.rejections),
+                options.usesLeaderLease);
+        link = links.build(new LinkOptions.Owner(this, this::transferLeadership, this::fail));
+        limits = new MessageLimits(link.transport());
+        problems = Optional.ofNullable(link.transport()).map(NodeProblems::of);
     }
 
     ClusterId cluster() {
@@ -81,8 +91,8 @@ final class Host implements RaftCallback {
         return id;
     }
 
-    OperationCodec operations() {
-        return operations;
+    NodeHost.Shared shared() {
+        return shared;
     }
 
     MemberId memberOf(long replica) {
@@ -93,7 +103,7 @@ final class Host implements RaftCallback {
         return threads;
     }
 
-    PeerLink link() {
+    Link link() {
         return link;
     }
 
@@ -105,9 +115,19 @@ final class Host implements RaftCallback {
         return successors;
     }
 
-    /** Returns the map in which the {@link MicroRaftCallback}s record the reachable peers. */
-    Map<MemberId, Object> contacts() {
-        return contacts;
+    /** Shows a replica's problem in the status. */
+    void setProblem(long group, String problem) {
+        problems.ifPresent(status -> status.set(group, problem));
+    }
+
+    void clearProblem(long group) {
+        problems.ifPresent(status -> status.clear(group));
+    }
+
+    /** Transfers the leadership of every replica that leads. */
+    CompletableFuture<Void> transferLeadership() {
+        return CompletableFuture.allOf(
+                replicas.all().stream().map(Replica::transferLeadership).toArray(CompletableFuture<?>[]::new));
     }
 
     void start() {
@@ -115,15 +135,14 @@ final class Host implements RaftCallback {
         isStarted = true;
     }
 
-    /** Returns whether replicas may send. They may start earlier, and MicroRaft repeats what they send until then. */
+    /** Returns whether replicas may send. They may start earlier, and repeat what they send until then. */
     boolean isStarted() {
         return isStarted;
     }
 
     @Override
     public CompletionStage<Void> process(Envelope envelope) throws IOException {
-        replicas.process(envelope);
-        return ACCEPTED;
+        return replicas.process(envelope);
     }
 
     @Override
@@ -133,7 +152,20 @@ final class Host implements RaftCallback {
 
     @Override
     public void reportUnreachable(MemberId member) {
-        contacts.remove(member);
+        replicas.all().forEach(replica -> replica.reportUnreachable(member));
+    }
+
+    @Override
+    public void reportDropped(MemberId member, long group, DropReason reason) {
+        Replica replica = replicas.of(group);
+        if (replica != null) {
+            replica.reportUnreachable(member);
+        }
+    }
+
+    @Override
+    public void reportDown(MemberId member) {
+        replicas.all().forEach(replica -> replica.reportDown(member));
     }
 
     @Override
@@ -142,10 +174,18 @@ final class Host implements RaftCallback {
         fail(cause);
     }
 
-    /** Terminates the replicas, and tells the application to close the member. Does not block. */
+    /** Terminates the replicas, shows that in the status, and tells the application to close the member. Does not block. */
     void fail(RaftTransportException cause) {
+        failure = cause;
         replicas.terminate();
+        problems.ifPresent(status -> status.memberStopped(String.valueOf(cause.getMessage())));
         threads.callListener(() -> onFailure.accept(cause));
+    }
+
+    /** Completes the sentence "The member …" once it is closed or has failed. */
+    String endedText() {
+        RaftTransportException cause = failure;
+        return cause == null ? "is closed" : "has stopped: " + cause.getMessage();
     }
 
     /** Closes the link last, so that it still carries a departing leader's last messages. */

@@ -88,13 +88,13 @@ final class LinkOptions {
     }
 
     /** Returns an unstarted link without peers. */
-    PeerLink build(Owner owner) {
+    Link build(Owner owner) {
         if (custom != null) {
             rejectTransportOptions("a custom link");
             if (sidecar != null) {
                 throw new IllegalArgumentException("a sidecar cannot be combined with a custom link");
             }
-            return custom.apply(owner.callback);
+            return new CustomLink(custom.apply(owner.callback));
         }
         if (sidecar != null) {
             rejectTransportOptions(

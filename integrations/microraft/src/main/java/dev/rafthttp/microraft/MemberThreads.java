@@ -4,13 +4,14 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.concurrent.ContextLoader;
 import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.concurrent.LimitedExecutor;
+import dev.rafthttp.microraft.internal.node.Timers;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -19,10 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The threads on which a member runs the application's code: a pool for its nodes, and one thread for its failure
- * listeners. They have the context class loader of the thread that created this object. Thread-safe.
+ * The threads on which a member runs the application's code: a pool for its nodes, a timer, and a thread for each
+ * kind of listener. They have the context class loader of the thread that created this object. Thread-safe.
  */
-final class MemberThreads {
+final class MemberThreads implements Timers {
     private static final Logger LOG = LoggerFactory.getLogger(MemberThreads.class);
 
     /** Long enough for a slow disk to finish a snapshot. */
@@ -32,7 +33,7 @@ final class MemberThreads {
     private final MemberId member;
     private final BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
     private final ExecutorService pool;
-    private final ScheduledExecutorService timer;
+    private final ScheduledThreadPoolExecutor timer;
     private final Executor listeners;
 
     MemberThreads(MemberId member, int poolSize) {
@@ -47,7 +48,24 @@ final class MemberThreads {
                 task -> newThread("node-" + count.getAndIncrement(), task));
         timer = new ScheduledThreadPoolExecutor(
                 1, task -> newThread("timer", task), new ThreadPoolExecutor.DiscardPolicy());
-        listeners = new LimitedExecutor(calls -> newThread("failures", calls).start(), 1);
+        // Most timeouts are canceled, and would otherwise hold their requests until they are due.
+        timer.setRemoveOnCancelPolicy(true);
+        listeners = newSerialExecutor("failures");
+    }
+
+    /** Returns an executor that has a thread only while it has tasks. Nothing waits for that thread. */
+    Executor newSerialExecutor(String role) {
+        return new LimitedExecutor(calls -> newThread(role, calls).start(), 1);
+    }
+
+    @Override
+    public long nanoTime() {
+        return System.nanoTime();
+    }
+
+    @Override
+    public Future<?> schedule(Runnable task, long delayNanos) {
+        return timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
     }
 
     private Thread newThread(String role, Runnable task) {

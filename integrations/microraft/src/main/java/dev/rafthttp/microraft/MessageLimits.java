@@ -3,6 +3,7 @@ package dev.rafthttp.microraft;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.TransportStatus;
+import dev.rafthttp.microraft.internal.node.NodeHost;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.util.HashMap;
@@ -15,9 +16,6 @@ import org.jspecify.annotations.Nullable;
  * states only its own. Thread-safe.
  */
 final class MessageLimits {
-    /** The lowest limit that a transport or a sidecar can have. */
-    static final int MIN_BYTES = 1 << 10;
-
     /** Reading a transport's status costs more than sending a message, so it is not done for each one. */
     private static final long MAX_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -36,10 +34,12 @@ final class MessageLimits {
         return current() != null;
     }
 
-    /** Returns the limit for a peer or the local member, or {@link #MIN_BYTES} while it is unknown. */
+    /** Returns the limit for a peer or the local member, or the lowest possible one while it is unknown. */
     long of(MemberId member) {
         Known limits = current();
-        return limits == null ? MIN_BYTES : Math.min(limits.local, limits.peers.getOrDefault(member, Long.MAX_VALUE));
+        return limits == null
+                ? NodeHost.MIN_MESSAGE_BYTES
+                : Math.min(limits.local, limits.peers.getOrDefault(member, Long.MAX_VALUE));
     }
 
     private @Nullable Known current() {

@@ -3,22 +3,29 @@ package dev.rafthttp.microraft;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.log.LogText;
+import dev.rafthttp.microraft.internal.node.ManagedNode;
+import dev.rafthttp.microraft.internal.node.NodeFailure;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.transport.JettyRaftTransport;
+import io.microraft.Ordered;
 import io.microraft.RaftNode;
 import io.microraft.RaftNode.RaftNodeBuilder;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -31,9 +38,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * MicroRaftGroups groups = MicroRaftGroups.builder(cluster, local, members).build(operations);
- * RaftNode node = groups.add(7, store.storage(), raft -> raft
+ * groups.add(7, store.storage(), raft -> raft
  *         .setLocalEndpoint(local).setInitialGroupMembers(replicas).setStateMachine(stateMachine)).join();
  * groups.start();
+ * groups.replicate(7, operation, Duration.ofSeconds(5));
  * }</pre>
  *
  * <p>Members outlive groups, so peers are independent of group membership; see {@link #addPeer}. The
@@ -46,15 +54,18 @@ public final class MicroRaftGroups implements AutoCloseable {
     private final Set<Replica> running = ConcurrentHashMap.newKeySet();
 
     private final Set<MemberId> removedMembers = ConcurrentHashMap.newKeySet();
-    private final UnknownGroupHandler unknownGroups;
+
+    /** The groups whose stored state is being read. */
+    private final Set<Long> opening = ConcurrentHashMap.newKeySet();
+
+    /** Null if the application has no handler. */
+    private final @Nullable UnknownGroups unknownGroups;
+
     private final LongConsumer onGroupFailure;
     private final Host host;
     private final ManagedLink link;
 
-    /**
-     * Serializes starting and terminating nodes. It is separate from this object's monitor, which serializes {@link
-     * #add} and the unknown group handler, so that {@link #close} never waits for those to return from the application.
-     */
+    /** Serializes starting and terminating nodes. It is never held while the application or the store is called. */
     private final Object lifecycle = new Object();
 
     /** Whether the member has been closed or has failed. Written with {@link #lifecycle} held. */
@@ -65,8 +76,8 @@ public final class MicroRaftGroups implements AutoCloseable {
     public interface UnknownGroupHandler {
         /**
          * Handles a message for an unknown group. If the handler {@linkplain MicroRaftGroups#add adds} the group, the
-         * new replica receives the message. Otherwise the message is dropped and MicroRaft retries it. Calls are
-         * serialized, run on transport threads, and must not block.
+         * new replica receives the message. Otherwise the message is dropped and Raft repeats it. Calls run one at a
+         * time, on a thread of their own, and may block. Meanwhile the group's other messages are dropped.
          *
          * <p>Messages may also arrive for removed replicas. Never recreate such a replica without its store, because it
          * would lose its votes and its log. A replica that has failed is not removed by itself.
@@ -77,10 +88,15 @@ public final class MicroRaftGroups implements AutoCloseable {
     }
 
     private MicroRaftGroups(Builder builder, OperationCodec operations) {
-        unknownGroups = builder.unknownGroups;
         onGroupFailure = builder.onGroupFailure;
-        host = new Host(builder.links, new Groups(), operations, builder.memberOf, builder.threads, builder.onFailure);
-        link = (ManagedLink) host.link();
+        host = new Host(builder.links, builder.options, new Groups(), operations);
+        link = host.link().managed().orElseThrow();
+        UnknownGroupHandler handler = builder.unknownGroups;
+        unknownGroups = handler == null
+                ? null
+                : new UnknownGroups(
+                        host.threads().newSerialExecutor("unknown-groups"),
+                        envelope -> handleUnknownGroup(handler, envelope));
     }
 
     /**
@@ -99,7 +115,7 @@ public final class MicroRaftGroups implements AutoCloseable {
      * @throws IllegalStateException if the member uses a sidecar
      */
     public JettyRaftTransport transport() {
-        return TransportLink.transportOf(link);
+        return link.embedded();
     }
 
     /** Returns false while the member has no session with its sidecar. Always true without a sidecar. */
@@ -147,8 +163,7 @@ public final class MicroRaftGroups implements AutoCloseable {
      * The groups go to the suitable members in turn.
      */
     public CompletableFuture<Void> transferLeadership() {
-        return CompletableFuture.allOf(
-                replicas.values().stream().map(Replica::transferLeadership).toArray(CompletableFuture<?>[]::new));
+        return host.transferLeadership();
     }
 
     /**
@@ -163,7 +178,8 @@ public final class MicroRaftGroups implements AutoCloseable {
     }
 
     /**
-     * Creates and starts the local replica of a group. It blocks only to read what a {@code MemberStore} holds for it.
+     * Creates and starts the local replica of a group. It blocks only to read what a {@code MemberStore} holds for it,
+     * and the group's messages are dropped meanwhile.
      *
      * <p>A replica that terminates normally is removed. One that fails, or fails to start, remains until it is
      * {@linkplain #remove removed} or this method replaces it, so its group never reaches the {@link
@@ -184,19 +200,30 @@ public final class MicroRaftGroups implements AutoCloseable {
      *     has used or is using the storage
      * @throws java.io.UncheckedIOException if the store cannot be read
      */
-    public synchronized CompletableFuture<RaftNode> add(
-            long group, ReplicaStorage storage, Consumer<RaftNodeBuilder> options) {
+    public CompletableFuture<RaftNode> add(long group, ReplicaStorage storage, Consumer<RaftNodeBuilder> options) {
         if (group == Envelope.NO_GROUP) {
             throw new IllegalArgumentException("group ID 0 is reserved for ungrouped messages");
         }
         checkCanAdd(group);
+        if (!opening.add(group)) {
+            throw new IllegalStateException("cannot add group " + Long.toUnsignedString(group) + ": member " + host.id()
+                    + " is already adding it");
+        }
+        try {
+            return open(group, storage, options);
+        } finally {
+            opening.remove(group);
+        }
+    }
+
+    private CompletableFuture<RaftNode> open(long group, ReplicaStorage storage, Consumer<RaftNodeBuilder> options) {
         Replica replica = new Replica(host, group, storage, options, null);
         try {
             synchronized (lifecycle) {
                 checkCanAdd(group);
                 replicas.put(group, replica);
                 running.add(replica);
-                replica.terminated().thenAccept(hasFailed -> onTerminated(group, replica, hasFailed));
+                replica.node().terminated().thenAccept(failure -> onTerminated(group, replica, failure.orElse(null)));
                 return replica.start();
             }
         } finally {
@@ -206,18 +233,28 @@ public final class MicroRaftGroups implements AutoCloseable {
 
     private void checkCanAdd(long group) {
         Replica existing = replicas.get(group);
-        if (isClosed || (existing != null && !existing.isTerminated())) {
+        if (isClosed || (existing != null && !existing.node().isStopped())) {
             throw new IllegalStateException("cannot add group " + Long.toUnsignedString(group) + ": member " + host.id()
-                    + (isClosed ? " is closed" : " already hosts a replica of this group"));
+                    + (isClosed ? " " + host.endedText() : " already hosts a replica of this group"));
         }
     }
 
-    private void onTerminated(long group, Replica replica, boolean hasFailed) {
-        running.remove(replica);
-        if (hasFailed) {
-            host.threads().callListener(() -> onGroupFailure.accept(group));
-        } else {
-            replicas.remove(group, replica);
+    private void onTerminated(long group, Replica replica, @Nullable NodeFailure failure) {
+        boolean wasLast;
+        synchronized (lifecycle) {
+            running.remove(replica);
+            wasLast = running.isEmpty() && !isClosed;
+            if (failure == null) {
+                replicas.remove(group, replica);
+                return;
+            }
+            if (replica.equals(replicas.get(group))) {
+                host.setProblem(group, failure.message());
+            }
+        }
+        host.threads().callListener(() -> onGroupFailure.accept(group));
+        if (wasLast && failure.isSharedStore()) {
+            host.fail(new NodeFailedException(failure));
         }
     }
 
@@ -230,16 +267,54 @@ public final class MicroRaftGroups implements AutoCloseable {
     public CompletableFuture<Void> remove(long group) {
         synchronized (lifecycle) {
             Replica replica = replicas.remove(group);
-            return replica == null ? CompletableFuture.completedFuture(null) : replica.terminate();
+            host.clearProblem(group);
+            return replica == null
+                    ? CompletableFuture.completedFuture(null)
+                    : replica.node().terminate();
         }
     }
 
     /**
-     * Returns a group's local Raft node, if any. Use the node to replicate operations, run queries and change the
-     * membership. The node of a failed replica has the status {@code TERMINATED}.
+     * Replicates an operation in a group, whichever member leads it. See {@link MicroRaftMember#replicate}. The future
+     * fails with an {@link IllegalArgumentException} if this member has no replica of the group.
+     */
+    public <T> CompletableFuture<Ordered<T>> replicate(long group, Object operation, Duration timeout) {
+        Replica replica = replicas.get(group);
+        return replica == null ? withoutReplica(group) : replica.node().replicate(operation, timeout);
+    }
+
+    /**
+     * Runs a linearizable query on a group's local replica. See {@link MicroRaftMember#query}. The future fails with an
+     * {@link IllegalArgumentException} if this member has no replica of the group.
+     */
+    public <T> CompletableFuture<Ordered<T>> query(long group, Object operation, Duration timeout) {
+        Replica replica = replicas.get(group);
+        return replica == null ? withoutReplica(group) : replica.node().query(operation, timeout);
+    }
+
+    private <T> CompletableFuture<T> withoutReplica(long group) {
+        String member = "member " + host.id() + " ";
+        return CompletableFuture.failedFuture(
+                isClosed
+                        ? ManagedNode.notApplied(member + host.endedText(), null)
+                        : new IllegalArgumentException(
+                                member + "has no replica of group " + Long.toUnsignedString(group)));
+    }
+
+    /** Returns why a group's local replica has failed, until it is {@linkplain #remove removed} or added again. */
+    public Optional<NodeFailedException> failure(long group) {
+        return Optional.ofNullable(replicas.get(group))
+                .flatMap(replica -> replica.node().terminated().getNow(Optional.empty()))
+                .map(NodeFailedException::new);
+    }
+
+    /**
+     * Returns a group's local Raft node, if any, like {@link MicroRaftMember#node}.
+     * The node of a failed replica has the status {@code TERMINATED}.
      */
     public Optional<RaftNode> node(long group) {
-        return Optional.ofNullable(replicas.get(group)).map(Replica::node);
+        return Optional.ofNullable(replicas.get(group))
+                .map(replica -> replica.node().node());
     }
 
     /**
@@ -248,7 +323,7 @@ public final class MicroRaftGroups implements AutoCloseable {
      */
     public boolean isCaughtUp(long group) {
         Replica replica = replicas.get(group);
-        return replica != null && replica.isCaughtUp();
+        return replica != null && replica.node().isCaughtUp();
     }
 
     /** Returns the IDs of the groups that currently have a local replica, including the failed ones. */
@@ -271,25 +346,43 @@ public final class MicroRaftGroups implements AutoCloseable {
         return "member " + host.id() + " with " + LogText.count(replicas.size(), "group");
     }
 
-    private synchronized @Nullable Replica handleUnknownGroup(Envelope envelope) {
+    private boolean isUnknown(long group) {
         // Read the flag last, because close sets it before it removes the replicas.
-        if (!replicas.containsKey(envelope.group()) && !isClosed) {
-            unknownGroups.handle(this, envelope);
+        return !opening.contains(group) && !replicas.containsKey(group) && !isClosed;
+    }
+
+    private void handleUnknownGroup(UnknownGroupHandler handler, Envelope envelope) throws IOException {
+        if (isUnknown(envelope.group())) {
+            handler.handle(this, envelope);
+            Replica added = replicas.get(envelope.group());
+            if (added != null) {
+                added.process(envelope);
+            }
         }
-        return replicas.get(envelope.group());
     }
 
     private final class Groups implements Host.Replicas {
         @Override
-        public void process(Envelope envelope) throws IOException {
+        public CompletionStage<Void> process(Envelope envelope) throws IOException {
             check(envelope);
             Replica replica = replicas.get(envelope.group());
-            if (replica == null) {
-                replica = handleUnknownGroup(envelope);
-            }
             if (replica != null) {
-                replica.process(envelope);
+                return replica.process(envelope);
             }
+            if (unknownGroups != null && isUnknown(envelope.group())) {
+                unknownGroups.offer(envelope);
+            }
+            return RaftCallback.ACCEPTED;
+        }
+
+        @Override
+        public Collection<Replica> all() {
+            return replicas.values();
+        }
+
+        @Override
+        public @Nullable Replica of(long group) {
+            return replicas.get(group);
         }
 
         @Override
@@ -298,17 +391,14 @@ public final class MicroRaftGroups implements AutoCloseable {
         }
 
         @Override
-        public CompletableFuture<Void> transferLeadership() {
-            return MicroRaftGroups.this.transferLeadership();
-        }
-
-        @Override
         public CompletableFuture<?> terminate() {
             synchronized (lifecycle) {
                 isClosed = true;
-                replicas.clear();
-                return CompletableFuture.allOf(
-                        running.stream().map(Replica::terminate).toArray(CompletableFuture<?>[]::new));
+                // The failed replicas remain, so that a listener can still ask for their failure.
+                replicas.values().removeIf(running::contains);
+                return CompletableFuture.allOf(running.stream()
+                        .map(replica -> replica.node().terminate())
+                        .toArray(CompletableFuture<?>[]::new));
             }
         }
 
@@ -337,15 +427,14 @@ public final class MicroRaftGroups implements AutoCloseable {
     /** A builder for {@link MicroRaftGroups}. Not thread-safe. */
     public static final class Builder {
         private final LinkOptions links;
-        private Consumer<RaftTransportException> onFailure = failure -> {};
+        private final HostOptions options = new HostOptions();
         private LongConsumer onGroupFailure = group -> {};
-        private LongFunction<MemberId> memberOf = MemberId::new;
-        private UnknownGroupHandler unknownGroups = (groups, envelope) -> {};
-        private int threads = Runtime.getRuntime().availableProcessors() + 2;
+        private @Nullable UnknownGroupHandler unknownGroups;
 
         private Builder(ClusterId cluster, MemberEndpoint local, List<MemberEndpoint> members) {
             links = new LinkOptions(cluster, local, members);
-            links.transportDefaults(options -> options.groups(true));
+            links.transportDefaults(transport -> transport.groups(true));
+            options.threads = Runtime.getRuntime().availableProcessors() + 2;
         }
 
         /**
@@ -369,22 +458,22 @@ public final class MicroRaftGroups implements AutoCloseable {
 
         /**
          * Sets the listener for the failures after which the member must be closed: {@link
-         * dev.rafthttp.RemovedMemberException} and those of {@link dev.rafthttp.sidecarclient.SidecarClient#stopped}.
-         * All nodes have then begun to terminate.
+         * dev.rafthttp.RemovedMemberException}, those of {@link dev.rafthttp.sidecarclient.SidecarClient#stopped}, and
+         * a {@link NodeFailedException} once a failure of the {@code MemberStore} has stopped the last replica. All nodes have then begun to terminate.
          *
          * <p>This listener and that of {@link #onGroupFailure} run one at a time, on a thread that {@link
          * MicroRaftGroups#close} does not wait for. They may therefore call {@code close} or {@link System#exit}. An
          * exception from them is logged.
          */
         public Builder onFailure(Consumer<RaftTransportException> failures) {
-            onFailure = failures;
+            options.onFailure = failures;
             return this;
         }
 
         /**
-         * Sets the listener for groups whose local replica MicroRaft has terminated after a fatal failure, typically an
-         * exception from its store, also during its start. MicroRaft logs the cause. The member and its other groups
-         * keep running.
+         * Sets the listener for groups whose local replica has stopped after a failure of its state machine or its store,
+         * also during its start. {@link MicroRaftGroups#failure} has the cause. The member and its other groups keep
+         * running.
          *
          * <p>The listener runs like that of {@link #onFailure}, and receives the group ID once the node no longer uses
          * its store. The replica remains known, and its messages are dropped. To restart it, pass the state restored
@@ -393,6 +482,35 @@ public final class MicroRaftGroups implements AutoCloseable {
         public Builder onGroupFailure(LongConsumer failedGroups) {
             onGroupFailure = failedGroups;
             return this;
+        }
+
+        /**
+         * Declares exceptions with which the state machine rejects an operation, including their subclasses. Such an
+         * exception fails only the caller's future, so every replica must throw it for the same operations, and leave
+         * its state unchanged. Any other exception from applying an entry stops the replica, whose state could
+         * otherwise differ from the others'.
+         */
+        @SafeVarargs
+        public final Builder rejections(Class<? extends Exception>... types) {
+            for (Class<? extends Exception> type : types) {
+                options.rejections.add(Objects.requireNonNull(type, "type"));
+            }
+            return this;
+        }
+
+        /**
+         * Lets a leader answer {@link io.microraft.QueryPolicy#LEADER_LEASE} queries from its lease, without a round
+         * trip. A lease relies on the followers' timers, so a dead leader is then replaced only after MicroRaft's leader
+         * heartbeat timeout. By default, such a query is confirmed like a linearizable one, and the followers replace a
+         * leader as soon as the transport reports it down. The members of a group may differ in this option.
+         */
+        public Builder useLeaderLease() {
+            options.usesLeaderLease = true;
+            return this;
+        }
+
+        HostOptions options() {
+            return options;
         }
 
         /** Sets the listen address, such as {@code 0.0.0.0}. Defaults to the host and port of each local URL. */
@@ -415,7 +533,7 @@ public final class MicroRaftGroups implements AutoCloseable {
          * member ID with a counter.
          */
         public Builder memberOfReplica(LongFunction<MemberId> placement) {
-            memberOf = placement;
+            options.memberOf = placement;
             return this;
         }
 
@@ -436,7 +554,7 @@ public final class MicroRaftGroups implements AutoCloseable {
             if (count < 1) {
                 throw new IllegalArgumentException("thread count must be positive: " + count);
             }
-            threads = count;
+            options.threads = count;
             return this;
         }
 
@@ -451,11 +569,11 @@ public final class MicroRaftGroups implements AutoCloseable {
          *
          * @param operations the codec for the operations and snapshot chunks of all groups
          * @throws IllegalArgumentException if an option is invalid, or an endpoint has no URL and there is no sidecar
-         * @throws IllegalStateException if MicroRaft is older than 0.9
+         * @throws IllegalStateException if MicroRaft's version is not 0.9
          * @throws java.io.UncheckedIOException if the upload directory cannot be created
          */
         public MicroRaftGroups build(OperationCodec operations) {
-            MicroRaftVersion.check();
+            ManagedNode.checkVersion();
             MicroRaftGroups groups = new MicroRaftGroups(this, operations);
             try {
                 links.members().stream()

@@ -2,8 +2,7 @@ package dev.rafthttp.microraft;
 
 import dev.rafthttp.internal.concurrent.FatalErrors;
 import dev.rafthttp.internal.concurrent.Interrupts;
-import io.microraft.RaftNode;
-import io.microraft.exception.RaftNodeFatalException;
+import dev.rafthttp.microraft.internal.node.ManagedNode;
 import io.microraft.executor.RaftNodeExecutor;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -84,8 +83,6 @@ final class NodeExecutor implements RaftNodeExecutor {
     private static void runTask(Runnable task) {
         try {
             Interrupts.runUserCode(task);
-        } catch (RaftNodeFatalException e) {
-            LOG.debug("a task has terminated its node, and MicroRaft has logged the cause", e);
         } catch (Throwable e) {
             FatalErrors.report(e);
             LOG.error("unexpected error in a task of a Raft node", e);
@@ -93,16 +90,16 @@ final class NodeExecutor implements RaftNodeExecutor {
     }
 
     /** Warns whenever a task blocks for longer than the node's leader timeout, until the node terminates. */
-    void watch(RaftNode node) {
+    void watch(ManagedNode node) {
         check(node, null);
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The check throws nothing.
-    private void check(RaftNode node, @Nullable Run reported) {
-        if (Nodes.isTerminated(node)) {
+    private void check(ManagedNode node, @Nullable Run reported) {
+        if (node.isStopped()) {
             return;
         }
-        long timeoutSeconds = node.getConfig().getLeaderHeartbeatTimeoutSecs();
+        long timeoutSeconds = node.node().getConfig().getLeaderHeartbeatTimeoutSecs();
         long timeout = TimeUnit.SECONDS.toNanos(timeoutSeconds);
         Run running = current;
         long elapsed = running == null ? 0 : System.nanoTime() - running.startNanos;
@@ -115,7 +112,7 @@ final class NodeExecutor implements RaftNodeExecutor {
             location.setStackTrace(running.thread.getStackTrace());
             LOG.warn(
                     "{} has blocked thread {} for more than its leader timeout of {} s, and can neither lead nor vote",
-                    Nodes.nameOf(node),
+                    node.name(),
                     running.thread.getName(),
                     timeoutSeconds,
                     location);

@@ -1,17 +1,16 @@
 package dev.rafthttp.microraft;
 
-import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.microraft.internal.node.NodeFailure;
 
 /**
- * Indicates that MicroRaft terminated a member's node after a fatal failure, typically an exception from its store.
- * MicroRaft only logs that failure, so this exception has no cause. Close the member, and restart it from its store
- * once the fault is repaired.
+ * Indicates that a replica has stopped, because its store has failed or its state could differ from the others'. The
+ * message names the group, the index and the cause. Once the program or the disk is repaired, the replica continues
+ * from its store.
  */
 public final class NodeFailedException extends RaftTransportException {
-    NodeFailedException(MemberId member) {
-        super("MicroRaft terminated member " + member + " after a fatal failure, such as an error of its store;"
-                + " see the log for the cause");
+    NodeFailedException(NodeFailure failure) {
+        super(failure.message(), failure.cause());
     }
 
     @Override

@@ -7,11 +7,8 @@ import java.io.IOException;
  * Serializes a state machine's operations and snapshot chunks. Never called for membership changes. Implementations
  * must be thread-safe.
  *
- * <p><b>A round trip must be exact.</b> The leader applies the object that was passed to {@code replicate}, and the
- * followers apply what {@link #read} returns, so any difference makes their states diverge. The same holds for chunks.
- *
- * <p><b>All members must produce identical chunks</b> for the same log index, in the same order, because a follower
- * fetches the chunks of one snapshot from several members. Iterate over sorted collections, for example.
+ * <p>Every replica applies what {@link #read} returns, including the leader, so a value that the codec rounds is rounded
+ * everywhere. The same bytes must be decoded alike on every member.
  *
  * <p>Every method is called with the context class loader of the thread that built the member.
  */
@@ -23,15 +20,15 @@ public interface OperationCodec {
     }
 
     /**
-     * Serializes an operation as entry data. The result may be empty, as in etcd's no-op entry. Called several
-     * times for each operation. If it or {@link #read} throws within {@code replicate}, only that operation fails.
+     * Serializes an operation as entry data. The result may be empty, as in etcd's no-op entry. Called once
+     * for each operation. If it or {@link #read} throws within {@code replicate}, only that operation fails.
      *
      * @throws IllegalArgumentException if the operation is unsupported
      */
     ByteString write(Object operation);
 
     /**
-     * Deserializes an operation produced by {@link #write}.
+     * Deserializes an operation produced by {@link #write}. Called several times for each operation.
      *
      * @throws IOException if the bytes are not a valid operation
      */

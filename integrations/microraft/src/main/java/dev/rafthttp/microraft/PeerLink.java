@@ -10,7 +10,7 @@ import dev.rafthttp.raftpb.Message;
 public interface PeerLink extends AutoCloseable {
     /** Returns a link that starts and closes a transport whose peers the caller manages. */
     static PeerLink of(RaftTransport transport) {
-        return (LibraryLink) () -> transport;
+        return new CustomLink.OfTransport(transport);
     }
 
     /** Starts sending and receiving. Called once. */

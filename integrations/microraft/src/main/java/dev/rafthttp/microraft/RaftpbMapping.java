@@ -23,8 +23,8 @@ import java.io.IOException;
  * without entries becomes an urgent MsgHeartbeat. It may safely overtake a MsgApp, because MicroRaft's response depends
  * only on the log state</td></tr>
  * <tr><td>AppendEntriesSuccessResponse</td><td>MsgAppResp: index of the last accepted entry</td></tr>
- * <tr><td>AppendEntriesFailureResponse</td><td>MsgAppResp: reject; rejectHint is the next expected index. {@link
- * MicroRaftTransport} adds the index after which the leader should continue</td></tr>
+ * <tr><td>AppendEntriesFailureResponse</td><td>MsgAppResp: reject; rejectHint is the next expected index. A replica
+ * adds the index after which the leader should continue</td></tr>
  * <tr><td>VoteRequest</td><td>MsgVote: index, logTerm; context "CampaignTransfer" if it is not sticky</td></tr>
  * <tr><td>VoteResponse</td><td>MsgVoteResp: reject</td></tr>
  * <tr><td>PreVoteRequest, PreVoteResponse</td><td>MsgPreVote, MsgPreVoteResp: as for votes</td></tr>
@@ -36,7 +36,7 @@ import java.io.IOException;
  * </table>
  *
  * <p>MicroRaft-specific values, such as sequence numbers, are encoded in the message context as a {@link
- * MessageContext}. {@link MicroRaftTransport} omits the sequence numbers from steady appends, so that those fit
+ * MessageContext}. A leader omits the sequence numbers from steady appends, so that those fit
  * msgappv2's compact frame. All endpoints must be {@link MemberEndpoint}s. Their URLs are included in each membership
  * change and snapshot. Immutable.
  */
@@ -68,12 +68,7 @@ public final class RaftpbMapping {
      *     not a {@link MemberEndpoint}, or the {@link OperationCodec} does not support an operation
      */
     public Message write(RaftEndpoint to, RaftMessage message) {
-        return write(to, message, Long.MAX_VALUE);
-    }
-
-    /** @param maxBytes the size to which an append is shortened */
-    Message write(RaftEndpoint to, RaftMessage message, long maxBytes) {
-        return toRaftpb.write(to, message, maxBytes);
+        return toRaftpb.write(to, message);
     }
 
     /**

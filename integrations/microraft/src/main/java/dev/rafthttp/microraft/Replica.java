@@ -2,60 +2,66 @@ package dev.rafthttp.microraft;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.concurrent.FatalErrors;
 import dev.rafthttp.microraft.internal.SharedStore;
+import dev.rafthttp.microraft.internal.node.ManagedNode;
+import dev.rafthttp.microraft.internal.node.NodeHost;
+import dev.rafthttp.microraft.internal.node.NodeMessage;
+import dev.rafthttp.microraft.internal.node.Payload;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.EntryType;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.RaftNode.RaftNodeBuilder;
-import io.microraft.RaftNodeStatus;
-import io.microraft.exception.RaftStoreException;
-import io.microraft.impl.RaftNodeImpl;
-import io.microraft.lifecycle.RaftNodeLifecycleAware;
-import io.microraft.model.RaftModelFactory;
-import io.microraft.model.impl.DefaultRaftModelFactory;
-import io.microraft.model.message.RaftMessage;
-import io.microraft.persistence.RaftStore;
-import io.microraft.persistence.RestoredRaftState;
 import io.microraft.report.RaftNodeReport;
-import io.microraft.report.RaftNodeReport.RaftNodeReportReason;
-import io.microraft.report.RaftNodeReportListener;
-import io.microraft.transport.Transport;
 import java.io.IOException;
+import java.util.Collection;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * One MicroRaft node with everything that the adapter adds to it: the conversion of its messages, the check of its
- * operations, its readiness, and its leadership transfer. A {@link MicroRaftMember} has one, and {@link
- * MicroRaftGroups} has one for each group. Thread-safe, and no method blocks.
+ * Connects one {@link ManagedNode} to its member's link and store. A {@link MicroRaftMember} has one replica, and {@link
+ * MicroRaftGroups} has one for each group. Thread-safe, and only the constructor blocks.
  */
-final class Replica {
-    private static final RaftModelFactory MODELS = new DefaultRaftModelFactory();
+final class Replica implements NodeHost {
+    private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
 
     private final Host host;
+    private final long group;
     private final ReplicaStorage storage;
-    private final @Nullable GroupPeers peers;
+    private final ReplicaMessages messages;
     private final NodeExecutor executor;
-    private final MicroRaftCallback callback;
-    private final Sender sender;
-    private final RaftNodeImpl raft;
-    private final AppendBatcher batcher;
-    private final RaftNode checked;
-    private final CatchUp catchUp;
-    private final LeadershipTransfer transfer;
-    private final CompletableFuture<Boolean> terminated = new CompletableFuture<>();
+    private final ManagedNode node;
+    private final @Nullable GroupPeers peers;
+
+    /** Null if each chunk travels in one message. */
+    private final @Nullable ChunkUploads uploads;
 
     /** Null unless the store is shared. */
-    private final @Nullable SyncBarrier barrier;
+    private final SharedStore.@Nullable Log log;
 
-    /** The node's status cannot replace this, because it remains INITIAL while the node restores its state. */
-    private volatile boolean isStarted;
+    /** The peers that have sent nothing since the node was told that they are unreachable. */
+    private final Set<MemberId> reported = ConcurrentHashMap.newKeySet();
 
-    /** Remembers a call of {@link #terminate} before the start. A link that starts first may report a removal. */
-    private volatile boolean isStopping;
+    /** The index of the entry or snapshot that the codec could not read, or 0. */
+    private final AtomicLong unreadableIndex = new AtomicLong();
 
     /**
-     * Builds the node without starting it.
+     * Reads the stored state, and builds the node without starting it.
      *
      * @param group {@link Envelope#NO_GROUP} for the replica of a {@link MicroRaftMember}
      * @param peers follows this replica's membership, or null if the link's peers are independent of it
@@ -67,238 +73,196 @@ final class Replica {
             Consumer<RaftNodeBuilder> options,
             @Nullable GroupPeers peers) {
         this.host = host;
+        this.group = group;
         this.storage = storage;
         this.peers = peers;
         Object groupId = group == Envelope.NO_GROUP ? host.cluster() : group;
-        RaftpbMapping mapping = new RaftpbMapping(groupId, MODELS, host.operations());
+        messages = new ReplicaMessages(groupId);
         executor = host.threads().newNodeExecutor();
-        callback = new MicroRaftCallback(host.id(), mapping, reportedToHost -> {}, host.contacts());
-        sender = new Sender(MicroRaftTransport.of(callback, host, group));
-
+        uploads = host.link()
+                .managed()
+                .map(link -> new ChunkUploads(link.transport()))
+                .orElse(null);
         ReplicaStorage.Opened opened = storage.open(host, group);
-        barrier = opened.store() instanceof SharedStore.Log log ? new SyncBarrier(log, sender) : null;
+        log = opened.store() instanceof SharedStore.Log shared ? shared : null;
         try {
-            raft = build(groupId, barrier == null ? opened.store() : barrier, opened.restored(), options);
-            checkPlacement();
-            if (opened.store() instanceof SharedStore.Log log) {
-                log.checkReplica(raft.getLocalEndpoint());
-            }
-            Restoration.checkCapacity(raft);
+            node = new ManagedNode(this, groupId, executor, opened.store(), opened.restored(), options);
+            checkIdentity();
         } catch (Throwable e) {
-            discardIfUnstarted();
+            closeLog();
             throw e;
         }
-        batcher = new AppendBatcher(raft, barrier == null ? sender::transmit : barrier::send);
-        checked = new CheckedNode(raft, host);
-        catchUp = new CatchUp(raft);
-        transfer = new LeadershipTransfer(raft, sender, host.successors());
-        callback.attach(raft, catchUp::deliver);
     }
 
-    private RaftNodeImpl build(
-            Object groupId,
-            @Nullable RaftStore store,
-            @Nullable RestoredRaftState restored,
-            Consumer<RaftNodeBuilder> options) {
-        RaftNodeBuilder builder = RaftNode.newBuilder().setExecutor(executor);
-        if (store != null) {
-            builder.setStore(store);
-        }
-        if (restored != null) {
-            builder.setRestoredState(Restoration.withRoleOfSnapshot(restored, MODELS));
-        }
-        NodeOptions application = new NodeOptions(builder, restored);
-        application.apply(options);
-        return (RaftNodeImpl) builder.setGroupId(groupId)
-                .setModelFactory(MODELS)
-                .setTransport(sender)
-                .setRaftNodeReportListener(new Reports(application.listener()))
-                .build();
-    }
-
-    private void checkPlacement() {
+    private void checkIdentity() {
         MemberId member = host.memberOf(id());
         if (!member.equals(host.id())) {
             throw new IllegalArgumentException(
-                    Nodes.nameOf(raft) + " belongs to member " + member + ", not to local member " + host.id());
+                    node.name() + " belongs to member " + member + ", not to local member " + host.id());
+        }
+        if (log != null) {
+            log.checkReplica(node.node().getLocalEndpoint());
         }
     }
 
     private long id() {
-        return MemberEndpoint.idOf(raft.getLocalEndpoint());
+        return MemberEndpoint.idOf(node.node().getLocalEndpoint());
     }
 
-    /** Returns the node for the application. */
-    RaftNode node() {
-        return checked;
+    ManagedNode node() {
+        return node;
     }
 
     /** Starts the node. The future completes on its executor. */
     CompletableFuture<RaftNode> start() {
-        isStarted = true;
         storage.markUsed();
-        executor.watch(raft);
-        if (barrier != null) {
-            barrier.start();
+        executor.watch(node);
+        host.clearProblem(group);
+        return node.start();
+    }
+
+    /** Releases the store of a node that will never start. One that has started does so when it terminates. */
+    void discardIfUnstarted() {
+        if (!node.isStarted()) {
+            closeLog();
         }
-        CompletableFuture<RaftNode> started = raft.start().thenApply(done -> checked);
-        if (isStopping) {
-            raft.terminate();
+    }
+
+    private void closeLog() {
+        if (log != null) {
+            log.close();
         }
-        return started;
     }
 
     /**
      * Delivers a message to the node. Messages addressed to another incarnation of the replica are ignored here,
      * because MicroRaft does not check the recipient.
+     *
+     * @return a stage that is incomplete while too much waits for the node
      */
-    void process(Envelope envelope) throws IOException {
-        if (envelope.message().getTo() == id()) {
-            callback.process(envelope);
+    CompletionStage<Void> process(Envelope envelope) throws IOException {
+        Message message = envelope.message();
+        if (message.getTo() != id() || node.isStopped()) {
+            return RaftCallback.ACCEPTED;
         }
+        reported.remove(envelope.peer());
+        checkReadable(message);
+        long bytes = message.getSerializedSize() + (1L + message.getEntriesCount()) * Payload.FRAMING_BYTES;
+        return node.deliver(messages.read(message), bytes);
     }
 
-    boolean isCaughtUp() {
-        return catchUp.isDone();
-    }
-
-    CompletableFuture<Void> transferLeadership() {
-        return transfer.start();
-    }
-
-    /** Terminates the node, and returns a future that completes once it no longer uses its store. Idempotent. */
-    CompletableFuture<Void> terminate() {
-        isStopping = true;
-        return isStarted ? raft.terminate().thenAccept(done -> {}) : CompletableFuture.completedFuture(null);
-    }
-
-    /** Releases the store of a node that will never start. One that has started does so when it terminates. */
-    void discardIfUnstarted() {
-        if (!isStarted) {
-            releaseStore(false);
-        }
-    }
-
-    private void releaseStore(boolean hasFailed) {
-        if (barrier != null) {
-            barrier.close(hasFailed);
-        }
-    }
-
-    boolean isTerminated() {
-        return Nodes.isTerminated(raft);
-    }
-
-    /**
-     * Returns a future that completes when the node has terminated for any reason, and no longer uses its store. Its
-     * value says whether the reason was a fatal failure.
-     */
-    CompletableFuture<Boolean> terminated() {
-        return terminated;
-    }
-
-    private final class Sender implements Transport, SyncBarrier.Node {
-        private final MicroRaftTransport transport;
-
-        Sender(MicroRaftTransport transport) {
-            this.transport = transport;
-        }
-
-        @Override
-        public void send(@Nullable RaftEndpoint target, RaftMessage message) {
-            if (target == null) {
-                transmit(null, message);
-            } else {
-                batcher.send(target, message);
-            }
-        }
-
-        @Override
-        public void transmit(@Nullable RaftEndpoint target, RaftMessage message) {
-            // A lagging member may request snapshot chunks from members that are not yet its peers.
-            if (peers != null && target != null) {
-                peers.add(target);
-            }
-            if (host.isStarted()) {
-                transport.send(target, message);
-            }
-        }
-
-        @Override
-        public boolean isReachable(RaftEndpoint endpoint) {
-            return transport.isReachable(endpoint);
-        }
-
-        @Override
-        public @Nullable Object contactWith(RaftEndpoint target) {
-            return host.contacts().get(host.memberOf(MemberEndpoint.idOf(target)));
-        }
-
-        @Override
-        public boolean hasQuorumOfOne() {
-            return raft.state().logReplicationQuorumSize() == 1;
-        }
-
-        @Override
-        public boolean isThreadWanted() {
-            return host.threads().hasBacklog();
-        }
-
-        @Override
-        public void execute(Runnable task) {
-            Nodes.execute(raft, task);
-        }
-
-        @Override
-        public void fail(IOException cause) {
-            raft.failNode(new RaftStoreException(cause.getMessage(), raft.getLeaderEndpoint(), cause));
-        }
-    }
-
-    /** Reacts to the node's reports, and then passes them to the application's listener. */
-    private final class Reports implements RaftNodeReportListener, RaftNodeLifecycleAware {
-        private final RaftNodeReportListener listener;
-
-        Reports(RaftNodeReportListener listener) {
-            this.listener = listener;
-        }
-
-        @Override
-        public void accept(RaftNodeReport report) {
-            if (report.getStatus() == RaftNodeStatus.TERMINATED) {
-                boolean hasFailed = report.getReason() == RaftNodeReportReason.FATAL_FAILURE;
-                if (!hasFailed) {
-                    batcher.flush();
+    /** Keeps what this member's codec cannot read out of its log. It then stays behind until it is upgraded. */
+    private void checkReadable(Message message) throws IOException {
+        long index = message.getSnapshot().getMetadata().getIndex();
+        try {
+            if (message.getType() == MessageType.MsgApp) {
+                for (Entry entry : message.getEntriesList()) {
+                    index = entry.getIndex();
+                    if (entry.getType() == EntryType.EntryNormal) {
+                        Objects.requireNonNull(shared().codec().read(entry.getData()), "it was decoded as null");
+                    }
+                    clearProblemIf(entry.getIndex() == unreadableIndex.get());
                 }
-                releaseStore(hasFailed);
-                // MicroRaft has yet to notify the store, and completes this future afterward.
-                raft.terminate().thenRun(() -> terminated.complete(hasFailed));
-            } else if (report.getReason() == RaftNodeReportReason.ROLE_CHANGE) {
-                // The only voter of a group becomes its leader, and commits, without receiving any message.
-                catchUp.update();
-            } else if (barrier != null
-                    && (report.getReason() == RaftNodeReportReason.TAKE_SNAPSHOT
-                            || report.getReason() == RaftNodeReportReason.INSTALL_SNAPSHOT)) {
-                barrier.onSnapshot(raft.state().log().snapshotEntry());
+            } else if (ChunkUploads.hasChunk(message)) {
+                shared().codec().readChunk(message.getSnapshot().getData());
             }
-            if (peers != null) {
-                peers.follow(report);
-            }
-            listener.accept(report);
+        } catch (Throwable failure) {
+            unreadableIndex.set(index);
+            String what = message.getType() == MessageType.MsgApp ? "entry " : "the snapshot at entry ";
+            host.setProblem(
+                    group,
+                    node.name() + " stays behind, because its codec cannot read " + what + index + ": " + failure);
+            throw failure;
         }
+    }
 
-        @Override
-        public void onRaftNodeStart() {
-            if (listener instanceof RaftNodeLifecycleAware aware) {
-                aware.onRaftNodeStart();
-            }
+    private void clearProblemIf(boolean isSolved) {
+        if (isSolved && unreadableIndex.getAndSet(0) != 0) {
+            host.clearProblem(group);
         }
+    }
 
-        @Override
-        public void onRaftNodeTerminate() {
-            if (listener instanceof RaftNodeLifecycleAware aware) {
-                aware.onRaftNodeTerminate();
+    /** The transport repeats its report while it drops messages, but the node needs only one for each loss of contact. */
+    void reportUnreachable(MemberId member) {
+        if (reported.add(member)) {
+            node.reportUnreachable(replicasOf(member));
+        }
+    }
+
+    void reportDown(MemberId member) {
+        node.reportDown(replicasOf(member));
+    }
+
+    private Predicate<RaftEndpoint> replicasOf(MemberId member) {
+        return replica -> memberOf(replica).equals(member);
+    }
+
+    private MemberId memberOf(RaftEndpoint replica) {
+        return host.memberOf(MemberEndpoint.idOf(replica));
+    }
+
+    /** Transfers the leadership if the node leads. The future never fails. */
+    CompletableFuture<Void> transferLeadership() {
+        return node.transferLeadership()
+                .orTimeout(node.node().getConfig().getLeaderHeartbeatTimeoutSecs(), TimeUnit.SECONDS)
+                .handle((done, failure) -> {
+                    if (failure != null) {
+                        LOG.warn("{} failed to transfer its leadership: {}", node.name(), failure.toString());
+                    }
+                    return null;
+                });
+    }
+
+    @Override
+    public Shared shared() {
+        return host.shared();
+    }
+
+    @Override
+    public void send(RaftEndpoint target, NodeMessage message) {
+        if (!host.isStarted()) {
+            return;
+        }
+        try {
+            Envelope envelope = new Envelope(memberOf(target), group, messages.write(target, message));
+            if (uploads != null && ChunkUploads.hasChunk(envelope.message())) {
+                uploads.send(envelope, maxMessageBytes(target));
+            } else {
+                host.link().send(envelope);
             }
+        } catch (Throwable failure) {
+            FatalErrors.report(failure);
+            // Raft tolerates the loss, and sends the message again.
+            LOG.error("{} failed to send a message to {}", node.name(), target, failure);
+        }
+    }
+
+    @Override
+    public long maxMessageBytes(RaftEndpoint target) {
+        return host.limits().of(memberOf(target));
+    }
+
+    @Override
+    public boolean knowsLimits() {
+        return host.limits().isKnown();
+    }
+
+    @Override
+    public Optional<RaftEndpoint> chooseSuccessor(Collection<RaftEndpoint> candidates) {
+        return host.successors().choose(candidates);
+    }
+
+    @Override
+    public boolean isThreadWanted() {
+        return host.threads().hasBacklog();
+    }
+
+    @Override
+    public void onReport(RaftNodeReport report) {
+        long unreadable = unreadableIndex.get();
+        clearProblemIf(unreadable != 0 && report.getLog().getCommitIndex() >= unreadable);
+        if (peers != null) {
+            peers.follow(report);
         }
     }
 }

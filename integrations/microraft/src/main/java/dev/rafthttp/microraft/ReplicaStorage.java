@@ -48,7 +48,11 @@ public final class ReplicaStorage {
         return new ReplicaStorage(null, null, null);
     }
 
-    /** Not API: {@code MemberStore} calls this, and it may change in any release. */
+    /**
+     * Not API: {@code MemberStore} calls this, and it may change in any release.
+     *
+     * @hidden
+     */
     public static ReplicaStorage of(SharedStore<OperationCodec> shared) {
         return new ReplicaStorage(null, null, shared);
     }
@@ -59,7 +63,7 @@ public final class ReplicaStorage {
     Opened open(Host host, long group) {
         if (shared != null) {
             try {
-                SharedStore.Opened opened = shared.open(host.cluster(), host.id(), group, host.operations());
+                SharedStore.Opened opened = shared.open(host.cluster(), host.id(), group, ReplicaMessages.PAYLOADS);
                 return new Opened(opened.log(), opened.restored());
             } catch (IOException e) {
                 throw new UncheckedIOException(e.getMessage(), e);

@@ -54,6 +54,11 @@ record SidecarLink(SidecarClient transport) implements ManagedLink {
     }
 
     @Override
+    public boolean startsFirst() {
+        return false;
+    }
+
+    @Override
     public boolean isConnected() {
         return transport.isConnected();
     }

@@ -14,7 +14,7 @@ import java.util.function.LongFunction;
 final class Successors {
     private final LongFunction<MemberId> memberOf;
 
-    /** The number of the last choice that fell on each member. */
+    /** When each member was last chosen as a successor, so that the next transfer prefers another. */
     @GuardedBy("this") private final Map<MemberId, Long> lastChosen = new HashMap<>();
 
     @GuardedBy("this") private long choices;

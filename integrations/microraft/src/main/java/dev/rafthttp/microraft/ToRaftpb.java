@@ -5,7 +5,6 @@ import dev.rafthttp.microraft.proto.MessageContext;
 import dev.rafthttp.microraft.proto.SnapshotChunkRequest;
 import dev.rafthttp.microraft.proto.SnapshotOffer;
 import dev.rafthttp.raftpb.ConfState;
-import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
@@ -31,19 +30,6 @@ import java.util.stream.Stream;
 
 /** Converts MicroRaft messages to raftpb messages, as described in {@link RaftpbMapping}. Immutable. */
 final class ToRaftpb {
-    /**
-     * The size limit for an append. MicroRaft limits an append only by entry count, so one with large entries could
-     * exceed the message size limit. Truncating it is safe, because the leader continues from the acknowledged
-     * index.
-     */
-    private static final int MAX_APPEND_BYTES = 2 << 20;
-
-    /**
-     * An upper bound on what a message or an entry counts toward the message size limit, apart from its data. It covers
-     * the encoded fields, and the heap that the transport charges for tiny entries.
-     */
-    static final int FRAMING_BYTES = 128;
-
     // WIRE: the MsgVote context that etcd uses for a leadership transfer. Members respond to such vote requests even
     // while they have a leader.
     static final ByteString CAMPAIGN_TRANSFER = ByteString.copyFromUtf8("CampaignTransfer");
@@ -58,12 +44,7 @@ final class ToRaftpb {
         this.operations = operations;
     }
 
-    /** Returns an upper bound on the size of an append. */
-    static long appendBytes(int entries, long dataBytes) {
-        return (1L + entries) * FRAMING_BYTES + dataBytes;
-    }
-
-    Message write(RaftEndpoint to, RaftMessage message, long maxBytes) {
+    Message write(RaftEndpoint to, RaftMessage message) {
         if (!message.getGroupId().equals(groupId)) {
             throw new IllegalArgumentException("message belongs to group " + message.getGroupId() + ", not " + groupId);
         }
@@ -72,7 +53,7 @@ final class ToRaftpb {
                 .setFrom(MemberEndpoint.idOf(message.getSender()))
                 .setTerm(message.getTerm());
         if (message instanceof AppendEntriesRequest append) {
-            append(raftpb, append, Math.min(maxBytes, MAX_APPEND_BYTES));
+            append(raftpb, append);
         } else if (message instanceof AppendEntriesSuccessResponse success) {
             raftpb.setType(MessageType.MsgAppResp)
                     .setIndex(success.getLastLogIndex())
@@ -92,22 +73,14 @@ final class ToRaftpb {
         return raftpb.build();
     }
 
-    private void append(Message.Builder raftpb, AppendEntriesRequest append, long maxBytes) {
+    private void append(Message.Builder raftpb, AppendEntriesRequest append) {
         List<LogEntry> appended = append.getLogEntries();
         raftpb.setType(appended.isEmpty() ? MessageType.MsgHeartbeat : MessageType.MsgApp)
                 .setLogTerm(append.getPreviousLogTerm())
                 .setIndex(append.getPreviousLogIndex())
                 .setCommit(append.getCommitIndex())
                 .setContext(context(append.getQuerySequenceNumber(), append.getFlowControlSequenceNumber()));
-        long bytes = 0;
-        for (LogEntry entry : appended) {
-            Entry written = entries.write(entry);
-            bytes += written.getData().size();
-            if (raftpb.getEntriesCount() > 0 && appendBytes(raftpb.getEntriesCount() + 1, bytes) > maxBytes) {
-                break;
-            }
-            raftpb.addEntries(written);
-        }
+        appended.forEach(entry -> raftpb.addEntries(entries.write(entry)));
     }
 
     private void installSnapshot(Message.Builder raftpb, InstallSnapshotRequest install) {

@@ -8,12 +8,14 @@ import java.util.Set;
 
 /** Connects a member to its peers through an in-process transport. */
 record TransportLink(MemberId local, JettyRaftTransport transport, ChunkReceiver uploads) implements ManagedLink {
-    /** @throws IllegalStateException if the link is of another kind */
-    static JettyRaftTransport transportOf(PeerLink link) {
-        if (link instanceof TransportLink embedded) {
-            return embedded.transport;
-        }
-        throw new IllegalStateException("the member has no in-process transport: it uses a sidecar or a custom link");
+    @Override
+    public JettyRaftTransport embedded() {
+        return transport;
+    }
+
+    @Override
+    public boolean isConnected() {
+        return true;
     }
 
     @Override

@@ -73,7 +73,7 @@ class ApplicationFailureIT {
 
     @Test
     void shouldReplicateWhenEachMethodThrowsUndeclaredExceptionOnce() {
-        faulty.addAll(List.of("write", "read", "writeChunk", "readChunk", "memberOf", "handle"));
+        faulty.addAll(List.of("write", "read", "readChunk", "memberOf", "handle"));
         List<MemberEndpoint> all = List.of(one, endpoint(2), endpoint(3));
         List<MicroRaftGroups> members = all.stream()
                 .map(local -> MicroRaftGroups.builder(CLUSTER, local, all)

@@ -126,18 +126,17 @@ class CatchUpTest {
         await().atMost(Timeouts.LONG).until(member::isCaughtUp);
     }
 
-    @ParameterizedTest
-    @ValueSource(longs = {9, 10})
+    @Test
     @ExpectedErrors("its log was lost")
-    void shouldReportLostLogOnceWhenLeaderContinuesAfterItsEnd(long lastSent) throws Exception {
+    void shouldReportLostLogOnceWhenLeaderContinuesAfterItsEnd() throws Exception {
         start(MEMBERS, 3);
-        try (LogLines log = LogLines.of(CatchUp.class)) {
+        try (LogLines log = LogLines.named("dev.rafthttp.microraft.internal.node.CatchUp")) {
             AppendEntriesRequestBuilder probe = append(TERM, 9, 9).setFlowControlSequenceNumber(1);
             assertThat(isCaughtUpAfter(probe.setCommitIndex(9))).isFalse();
             assertThat(log.texts()).as("after a probe").isEmpty();
 
             for (int i = 0; i < 2; i++) {
-                assertThat(isCaughtUpAfter(append(TERM, 9, lastSent).setCommitIndex(9)))
+                assertThat(isCaughtUpAfter(append(TERM, 9, 9).setCommitIndex(9)))
                         .isFalse();
             }
 

@@ -1,15 +1,13 @@
 package dev.rafthttp.microraft;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.microraft.fixture.MicroRaftMessages;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.testkit.Undeclared;
 import io.microraft.RaftEndpoint;
 import io.microraft.model.RaftModelFactory;
 import io.microraft.model.impl.DefaultRaftModelFactory;
@@ -19,12 +17,9 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 class ChunkUploadsTest {
@@ -36,15 +31,14 @@ class ChunkUploadsTest {
     private final RaftpbMapping mapping = new RaftpbMapping(MicroRaftMessages.GROUP, models, OperationCodec.strings());
     private final List<Message> posts = new ArrayList<>();
     private final List<Upload> uploads = new ArrayList<>();
-    private final MicroRaftTransport transport =
-            new MicroRaftTransport(new MicroRaftCallback(new MemberId(1), mapping, removed -> {}), recording());
+    private final ChunkUploads chunks = new ChunkUploads(recording());
 
     private record Upload(Message message, SnapshotSource data, CompletableFuture<Void> outcome) {}
 
     @Test
     void shouldUploadOnlyLargeChunks() throws IOException {
-        transport.send(TWO, request(0, LARGE - 1));
-        transport.send(TWO, request(1, LARGE));
+        send(TWO, request(0, LARGE - 1));
+        send(TWO, request(1, LARGE));
 
         assertThat(posts).hasSize(1);
         assertUploaded(0, TWO, 1);
@@ -54,41 +48,20 @@ class ChunkUploadsTest {
 
     @Test
     void shouldUploadSmallChunkWhenItExceedsMessageSizeLimit() throws IOException {
-        InstallSnapshotRequest request = request(0, 2000);
-
-        new ChunkUploads(mapping, Envelope::of, recording()).send(TWO, request, request.getSnapshotChunk(), 2000);
+        chunks.send(Envelope.of(mapping.write(TWO, request(0, 2000))), 2000);
 
         assertThat(posts).isEmpty();
         assertThat(uploads).hasSize(1);
     }
 
     @Test
-    void shouldUploadChunkAgainWhenPlacementThrows() throws IOException {
-        AtomicBoolean throwsOnce = new AtomicBoolean(true);
-        Function<Message, Envelope> wrap = message -> {
-            if (throwsOnce.getAndSet(false)) {
-                Undeclared.raise(new SQLException("busy"));
-            }
-            return Envelope.of(message);
-        };
-        ChunkUploads chunks = new ChunkUploads(mapping, wrap, recording());
-        InstallSnapshotRequest request = request(0, LARGE);
-
-        assertThatThrownBy(() -> chunks.send(TWO, request, request.getSnapshotChunk(), LARGE))
-                .isInstanceOf(SQLException.class);
-        chunks.send(TWO, request, request.getSnapshotChunk(), LARGE);
-
-        assertThat(uploads).hasSize(1);
-    }
-
-    @Test
     void shouldNotResendChunkWhileUploadIsInFlight() {
-        transport.send(TWO, request(0, LARGE));
-        transport.send(TWO, request(0, LARGE));
+        send(TWO, request(0, LARGE));
+        send(TWO, request(0, LARGE));
         uploads.get(0).outcome.completeExceptionally(new IOException("simulated failure"));
         assertThat(uploads).hasSize(1);
 
-        transport.send(TWO, request(0, LARGE));
+        send(TWO, request(0, LARGE));
 
         assertThat(uploads).hasSize(2);
     }
@@ -96,9 +69,9 @@ class ChunkUploadsTest {
     @Test
     void shouldQueueOnlyLatestChunkWhileUploadIsInFlight() throws IOException {
         for (int chunk = 0; chunk < 10; chunk++) {
-            transport.send(TWO, request(chunk, LARGE));
+            send(TWO, request(chunk, LARGE));
         }
-        transport.send(THREE, request(0, LARGE));
+        send(THREE, request(0, LARGE));
         assertThat(uploads).hasSize(2);
 
         uploads.get(0).outcome.complete(null);
@@ -107,6 +80,10 @@ class ChunkUploadsTest {
         assertThat(uploads).hasSize(3);
         assertUploaded(1, THREE, 0);
         assertUploaded(2, TWO, 9);
+    }
+
+    private void send(RaftEndpoint to, InstallSnapshotRequest request) {
+        assertDoesNotThrow(() -> chunks.send(Envelope.of(mapping.write(to, request)), Long.MAX_VALUE));
     }
 
     private void assertUploaded(int number, RaftEndpoint to, int chunk) throws IOException {

@@ -2,61 +2,60 @@ package dev.rafthttp.microraft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.MemberId;
+import dev.rafthttp.microraft.SimulatedCluster.Member;
 import io.microraft.MembershipChangeMode;
-import io.microraft.RaftEndpoint;
-import io.microraft.impl.RaftNodeImpl;
+import io.microraft.exception.NotLeaderException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class LeadershipTransferTest {
-    private final ManualCluster cluster = new ManualCluster();
-    private final RaftNodeImpl leader = cluster.node(1);
-    private final LeadershipTransfer transfer =
-            new LeadershipTransfer(leader, cluster.transport(1), new Successors(MemberId::new));
+class LeadershipTransferTest extends Simulation {
+    private Member leader;
 
     @BeforeEach
-    void electFirstMember() {
-        cluster.electFirstMember();
+    void elect() {
+        leader = cluster.start();
     }
 
-    @Test
-    void shouldHoldOneElectionWhenLeaderIsIdle() {
-        runTransfer();
+    @ParameterizedTest
+    @CsvSource({"0, false", "20, false", "0, true", "20, true"})
+    void shouldCommitWritesInFlightAndHoldOneElection(int writes, boolean namesTarget) {
+        Member target = cluster.followers().get(1);
+        List<CompletableFuture<?>> inFlight = IntStream.range(0, writes)
+                .<CompletableFuture<?>>mapToObj(i -> leader.node().replicate("x"))
+                .toList();
 
-        assertThat(leader.getTerm().getLeaderEndpoint()).isIn(MemberEndpoint.of(2), MemberEndpoint.of(3));
-        assertThat(leader.getTerm().getTerm()).isEqualTo(2);
-    }
+        CompletableFuture<?> transfer =
+                namesTarget ? leader.node().transferLeadership(target.endpoint) : leader.member.transferLeadership();
 
-    @Test
-    void shouldCommitWriteAndTransferWhenWriteIsInFlight() {
-        CompletableFuture<?> write = leader.replicate("x");
-
-        runTransfer();
-
-        assertThat(write).isCompleted();
-        assertThat(leader.getTerm().getLeaderEndpoint()).isIn(MemberEndpoint.of(2), MemberEndpoint.of(3));
-        assertThat(leader.getTerm().getTerm()).isEqualTo(2);
+        assertThat(cluster.runUntil(transfer::isDone)).isLessThan(Duration.ofMillis(10));
+        assertThat(transfer).isCompleted();
+        assertThat(inFlight).allSatisfy(write -> assertThat(write).isCompleted());
+        assertThat(cluster.leader()).isNotEqualTo(leader).matches(next -> !namesTarget || next == target);
+        assertThat(cluster.leader().term()).isEqualTo(2);
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldChooseOtherFollowerWhenTransferIsRepeated(boolean isWriting) {
-        List<RaftEndpoint> successors = new ArrayList<>();
+        List<Member> successors = new ArrayList<>();
         for (int round = 0; round < 4; round++) {
+            cluster.runFor(Duration.ofMillis(10));
             if (isWriting) {
-                leader.replicate("x");
+                leader.node().replicate("x");
             }
-            runTransfer();
-            RaftEndpoint successor = leader.getLeaderEndpoint();
-            successors.add(successor);
-            cluster.node(MemberEndpoint.idOf(successor)).transferLeadership(leader.getLocalEndpoint());
-            cluster.runUntilIdle();
+            cluster.await(leader.member.transferLeadership());
+            successors.add(cluster.leader());
+            cluster.await(cluster.leader().node().transferLeadership(leader.endpoint));
+            cluster.leader();
         }
 
         assertThat(successors.get(0)).isNotEqualTo(successors.get(1));
@@ -64,40 +63,52 @@ class LeadershipTransferTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {2, 3})
+    @ValueSource(ints = {0, 1})
     void shouldTransferToOtherFollowerWhenOneMissesLastWrite(int lagging) {
-        cluster.losingMessages.add(MemberEndpoint.of(lagging));
-        leader.replicate("x");
+        List<Member> followers = cluster.followers();
+        cluster.losing = SimulatedCluster.touching(followers.get(lagging));
+        leader.node().replicate("x");
 
-        runTransfer();
+        cluster.await(leader.member.transferLeadership());
 
-        assertThat(leader.getTerm().getLeaderEndpoint()).isEqualTo(MemberEndpoint.of(lagging == 2 ? 3 : 2));
+        assertThat(cluster.runUntil(followers.get(1 - lagging)::leads)).isLessThan(Duration.ofMillis(10));
     }
 
     @Test
-    void shouldKeepLeaderWhenMicroRaftRejectsTransferDuringMembershipChange() {
-        leader.changeMembership(MemberEndpoint.of(3), MembershipChangeMode.REMOVE_MEMBER, 0);
+    void shouldAcceptWritesAgainWhenNamedTargetNeverResponds() {
+        Member target = cluster.followers().get(0);
+        target.kill();
 
-        runTransfer();
+        assertThat(failureOf(leader.node().transferLeadership(target.endpoint))).isInstanceOf(TimeoutException.class);
 
-        assertThat(leader.getTerm().getLeaderEndpoint()).isEqualTo(MemberEndpoint.of(1));
+        assertThat(cluster.await(leader.node().replicate("x"))).isCompleted();
+    }
+
+    @Test
+    void shouldRefuseTransferAtFollowerAndToStranger() {
+        assertThat(failureOf(cluster.followers().get(0).node().transferLeadership(leader.endpoint)))
+                .isInstanceOf(NotLeaderException.class);
+        assertThat(failureOf(leader.node().transferLeadership(MemberEndpoint.of(9))))
+                .isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
+    void shouldKeepLeaderDuringMembershipChange() {
+        leader.node().changeMembership(cluster.followers().get(0).endpoint, MembershipChangeMode.REMOVE_MEMBER, 0);
+
+        assertThat(cluster.await(leader.member.transferLeadership())).isCompleted();
+
+        assertThat(leader.leads()).isTrue();
     }
 
     @Test
     void shouldFinishWhenLeaderTerminatesBeforeCommit() {
-        cluster.losingMessages.addAll(ManualCluster.MEMBERS);
-        leader.replicate("x");
-        CompletableFuture<Void> finished = transfer.start();
+        cluster.losing = message -> true;
+        leader.node().replicate("x");
+        CompletableFuture<Void> finished = leader.member.transferLeadership();
 
-        leader.terminate();
-        cluster.runUntilIdle();
+        cluster.await(leader.node().terminate());
 
-        assertThat(finished).isCompleted();
-    }
-
-    private void runTransfer() {
-        CompletableFuture<Void> finished = transfer.start();
-        cluster.runUntilIdle();
-        assertThat(finished).isCompleted();
+        assertThat(cluster.runUntil(finished::isDone)).isZero();
     }
 }

@@ -23,6 +23,7 @@ import io.microraft.MembershipChangeMode;
 import io.microraft.RaftConfig;
 import io.microraft.RaftNode;
 import io.microraft.RaftNode.RaftNodeBuilder;
+import io.microraft.RaftNodeStatus;
 import io.microraft.statemachine.StateMachine;
 import java.net.URI;
 import java.nio.file.Path;
@@ -442,7 +443,7 @@ class MicroRaftGroupsIT {
                 .until(
                         () -> members.stream()
                                 .flatMap(member -> member.node(group).stream())
-                                .filter(node -> !Nodes.isTerminated(node))
+                                .filter(node -> !RaftNodeStatus.isTerminal(node.getStatus()))
                                 .filter(node -> node.getLocalEndpoint()
                                         .equals(node.getTerm().getLeaderEndpoint()))
                                 .findAny()

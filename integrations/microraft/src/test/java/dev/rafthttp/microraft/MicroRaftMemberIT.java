@@ -334,7 +334,7 @@ class MicroRaftMemberIT {
         start(3);
         eventually().until(() -> running.values().stream().allMatch(MicroRaftMember::isCaughtUp));
 
-        try (LogLines log = LogLines.of(CatchUp.class)) {
+        try (LogLines log = LogLines.named("dev.rafthttp.microraft.internal.node.CatchUp")) {
             // Repeat if there was an election, because a new leader refills the member.
             eventually().until(() -> {
                 if (member(3).isCaughtUp()) {

@@ -12,21 +12,34 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class MicroRaftVersionTest {
     @ParameterizedTest
     @ValueSource(classes = {BuildMember.class, BuildGroups.class})
     void shouldRejectOlderMicroRaft(Class<?> program) throws Exception {
-        Runnable build = new Repackaged("OTHER_FAILURE").create(program);
+        Runnable build = new Repackaged("OTHER_FAILURE", null, null).create(program);
 
         assertThatIllegalStateException().isThrownBy(build::run).withMessageContaining("MicroRaft older than 0.9");
     }
 
     @ParameterizedTest
-    @ValueSource(classes = {BuildMember.class, BuildGroups.class})
-    void shouldAcceptMicroRaftWithoutManifest(Class<?> program) throws Exception {
-        Runnable build = new Repackaged("FATAL_FAILURE").create(program);
+    @ValueSource(strings = {"0.10", "0.91", "1.0"})
+    void shouldRejectLaterMinorVersion(String version) throws Exception {
+        for (Class<?> program : List.of(BuildMember.class, BuildGroups.class)) {
+            Runnable build = new Repackaged("FATAL_FAILURE", "microraft", version).create(program);
+
+            assertThatIllegalStateException()
+                    .isThrownBy(build::run)
+                    .withMessageContainingAll("MicroRaft " + version, "microraft 0.9");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({",", "microraft, 0.9.1", "shaded-application, 3.0"})
+    void shouldAcceptPatchOrMicroRaftWithoutOwnManifest(String title, String version) throws Exception {
+        Runnable build = new Repackaged("FATAL_FAILURE", title, version).create(BuildMember.class);
 
         assertThatNoException().isThrownBy(build::run);
     }
@@ -50,13 +63,14 @@ class MicroRaftVersionTest {
         }
     }
 
-    /** Loads MicroRaft and the adapter again, without their manifests, and renames a constant that 0.9 added. */
+    /** Loads MicroRaft and the adapter again, with another manifest, and renames a constant that 0.9 added. */
     private static final class Repackaged extends ClassLoader {
         private final String constant;
 
-        Repackaged(String constant) {
+        Repackaged(String constant, String title, String version) {
             super(MicroRaftVersionTest.class.getClassLoader());
             this.constant = constant;
+            definePackage("io.microraft", null, null, null, title, version, null, null);
         }
 
         Runnable create(Class<?> program) throws ReflectiveOperationException {

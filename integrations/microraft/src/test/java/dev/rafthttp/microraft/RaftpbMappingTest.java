@@ -21,7 +21,6 @@ import io.microraft.model.message.InstallSnapshotResponse;
 import io.microraft.model.message.RaftMessage;
 import io.microraft.model.message.VoteRequest;
 import java.io.IOException;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -95,14 +94,6 @@ class RaftpbMappingTest {
                         append.getLogEntries().get(0).getIndex(),
                         append.getLogEntries().get(1).getIndex());
         assertThat(raftpb.getEntriesList()).extracting(Entry::getType).containsOnly(EntryType.EntryNormal);
-    }
-
-    @ParameterizedTest
-    @CsvSource({"512, 3", "3072, 1"})
-    void shouldSendPrefixOfBatchWhenEntriesAreLarge(int entryKib, int expectedEntries) {
-        RaftMessage append = random.append(Collections.nCopies(10, random.entry("x".repeat(entryKib << 10))));
-
-        assertThat(mapping.write(random.endpoint(), append).getEntriesCount()).isEqualTo(expectedEntries);
     }
 
     @Test

@@ -25,6 +25,8 @@ import dev.rafthttp.internal.server.TransportObserver;
 import dev.rafthttp.internal.snapshot.receive.StagedSnapshot;
 import dev.rafthttp.internal.snapshot.receive.StagingDirectory;
 import dev.rafthttp.internal.snapshot.send.GuardedSource;
+import io.microraft.RaftNode;
+import io.microraft.transport.Transport;
 import java.lang.module.ModuleDescriptor;
 import java.lang.module.ModuleFinder;
 import java.net.URISyntaxException;
@@ -110,6 +112,23 @@ class DependenciesTest {
                 .that(in(Set.of(module)))
                 .should()
                 .dependOnClassesThat(not(resideInAnyPackage(exported)).and(in(Set.of(ShippedModule.CORE))))
+                .check(CLASSES);
+    }
+
+    /** One package lists what it changes in MicroRaft, so that an upgrade has one place to check. */
+    @Test
+    void shouldUseInternalsOfMicroRaftOnlyInNodePackage() {
+        String node = "dev.rafthttp.microraft.internal.node";
+        noClasses()
+                .that()
+                .resideOutsideOfPackage(node)
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("io.microraft.impl..")
+                .orShould()
+                .callMethod(RaftNode.class, "newBuilder")
+                .orShould()
+                .implement(Transport.class)
                 .check(CLASSES);
     }
 

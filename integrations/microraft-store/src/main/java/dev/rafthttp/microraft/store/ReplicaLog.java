@@ -125,8 +125,13 @@ final class ReplicaLog implements SharedStore.Log {
 
     @Override
     public void persistAndFlushTerm(RaftTermPersistentState state) throws IOException {
-        put(Keys.of(group, Keys.TERM), format.write(state));
+        persistTerm(state);
         flush();
+    }
+
+    @Override
+    public void persistTerm(RaftTermPersistentState state) throws IOException {
+        put(Keys.of(group, Keys.TERM), format.write(state));
     }
 
     @Override

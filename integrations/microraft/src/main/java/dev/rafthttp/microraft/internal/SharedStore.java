@@ -4,6 +4,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import io.microraft.RaftEndpoint;
 import io.microraft.model.log.SnapshotEntry;
+import io.microraft.model.persistence.RaftTermPersistentState;
 import io.microraft.persistence.RaftStore;
 import io.microraft.persistence.RestoredRaftState;
 import java.io.IOException;
@@ -36,6 +37,9 @@ public interface SharedStore<C> {
          * @throws IllegalArgumentException if a replica of this group with the same ID was deleted from the store
          */
         void checkReplica(RaftEndpoint local);
+
+        /** Like {@link #persistAndFlushTerm}, but leaves the flush to the caller. */
+        void persistTerm(RaftTermPersistentState state) throws IOException;
 
         /**
          * Like {@link #flush}, but does not wait.

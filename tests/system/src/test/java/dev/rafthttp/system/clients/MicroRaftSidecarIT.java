@@ -14,10 +14,8 @@ import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.extension.Extension;
 import dev.rafthttp.microraft.MemberEndpoint;
-import dev.rafthttp.microraft.MicroRaftCallback;
 import dev.rafthttp.microraft.MicroRaftGroups;
 import dev.rafthttp.microraft.MicroRaftMember;
-import dev.rafthttp.microraft.MicroRaftTransport;
 import dev.rafthttp.microraft.OperationCodec;
 import dev.rafthttp.microraft.RaftpbMapping;
 import dev.rafthttp.microraft.ReplicaStorage;
@@ -42,7 +40,6 @@ import io.microraft.model.RaftModelFactory;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.message.RaftMessage;
 import io.microraft.statemachine.StateMachine;
-import io.microraft.transport.Transport;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -216,10 +213,7 @@ class MicroRaftSidecarIT extends SidecarFixture {
     void shouldRevealDoubleVoteToSafetyChecker() {
         RaftModelFactory models = new DefaultRaftModelFactory();
         SafetyChecker checker = new SafetyChecker(1, violation -> {});
-        Transport transport = new MicroRaftTransport(
-                new MicroRaftCallback(
-                        endpoint(1).id(), new RaftpbMapping("group", models, OperationCodec.strings()), removed -> {}),
-                message -> checker.saw(message, 0));
+        RaftpbMapping mapping = new RaftpbMapping("group", models, OperationCodec.strings());
         RaftMessage vote = models.createVoteResponseBuilder()
                 .setGroupId("group")
                 .setSender(endpoint(1))
@@ -227,8 +221,8 @@ class MicroRaftSidecarIT extends SidecarFixture {
                 .setGranted(true)
                 .build();
 
-        transport.send(endpoint(2), vote);
-        transport.send(endpoint(3), vote);
+        checker.saw(mapping.write(endpoint(2), vote), 0);
+        checker.saw(mapping.write(endpoint(3), vote), 0);
 
         assertThat(checker.report().violations())
                 .extracting(SafetyViolation::property)

@@ -15,7 +15,6 @@ import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.LogLines;
 import io.microraft.RaftNode;
 import io.microraft.RaftNodeStatus;
-import io.microraft.impl.handler.AppendEntriesFailureResponseHandler;
 import io.microraft.lifecycle.RaftNodeLifecycleAware;
 import io.microraft.report.RaftNodeReport;
 import io.microraft.report.RaftNodeReportListener;
@@ -39,8 +38,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The behavior of a replica, and the procedures of docs/guides/microraft.md. */
 @ParameterizedClass
-// MicroRaft logs this if the leadership returns within a heartbeat period.
-@ExpectedErrors("no leadership transfer state")
 @EnumSource(ReplicaFixture.Setup.class)
 class ReplicaContractIT extends ReplicaFixture {
     private static final String LARGEST = "x".repeat(MAX_MESSAGE_BYTES - 256);
@@ -88,19 +85,14 @@ class ReplicaContractIT extends ReplicaFixture {
         List<String> log = Collections.nCopies(2000, "x");
         log.stream().map(member(1).node()::replicate).toList().forEach(CompletableFuture::join);
 
-        try (LogLines leader = LogLines.debugOf(AppendEntriesFailureResponseHandler.class)) {
-            add(4);
+        add(4);
 
-            assertThat(leader.texts())
-                    .filteredOn(line -> line.contains("Updating next index"))
-                    .hasSizeBetween(1, 3);
-        }
         awaitApplied(4, log);
         assertThat(member(1).node().getCommittedMembers().getVotingMembers()).contains(endpoint(4));
     }
 
     @Test
-    @ExpectedErrors({"its log was lost", "Cannot decrement next index", "rejected member", "removed from the cluster"})
+    @ExpectedErrors({"its log was lost", "rejected member", "removed from the cluster"})
     void shouldReportAndReplaceMemberWhenItsDiskIsLost() {
         startFounders();
         write("before");
@@ -109,7 +101,7 @@ class ReplicaContractIT extends ReplicaFixture {
         stop(3);
         loseDisk(3);
 
-        try (LogLines log = LogLines.named("dev.rafthttp.microraft.CatchUp")) {
+        try (LogLines log = LogLines.named("dev.rafthttp.microraft.internal.node.CatchUp")) {
             start(3);
             eventually().until(() -> !log.texts().isEmpty());
 
@@ -293,7 +285,7 @@ class ReplicaContractIT extends ReplicaFixture {
     }
 
     /** The string codec, with a hook in each method. Only decoding passes its text to the hook. */
-    private record CheckingCodec(Consumer<String> check) implements OperationCodec {
+    record CheckingCodec(Consumer<String> check) implements OperationCodec {
         @Override
         public ByteString write(Object operation) {
             check.accept("");

@@ -1,0 +1,45 @@
+package dev.rafthttp.microraft.internal.node;
+
+import io.microraft.RaftEndpoint;
+import io.microraft.report.RaftNodeReport;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+
+/** What a {@link ManagedNode} needs from its member. Thread-safe, and no method blocks. */
+public interface NodeHost {
+    /** The lowest message size limit that a transport or a sidecar can have. */
+    int MIN_MESSAGE_BYTES = 1 << 10;
+
+    /**
+     * The settings and resources that all nodes of a member share.
+     *
+     * @param rejections the exceptions with which the state machine rejects an operation
+     * @param usesLeaderLease whether leaders answer from a lease, and followers therefore rely on timers alone
+     */
+    record Shared(
+            Codec codec,
+            Timers timers,
+            HeapBudget budget,
+            List<Class<? extends Exception>> rejections,
+            boolean usesLeaderLease) {}
+
+    Shared shared();
+
+    /** Sends a message, or drops it. Called on the node's executor, and never throws. */
+    void send(RaftEndpoint target, NodeMessage message);
+
+    /** Returns the size limit for a message to a replica, which is a lower bound while {@link #knowsLimits} is false. */
+    long maxMessageBytes(RaftEndpoint target);
+
+    boolean knowsLimits();
+
+    /** Chooses the next leader, or returns empty if there is no candidate. */
+    Optional<RaftEndpoint> chooseSuccessor(Collection<RaftEndpoint> candidates);
+
+    /** Returns whether another node is waiting for a thread. */
+    boolean isThreadWanted();
+
+    /** Receives each of MicroRaft's reports on the node's executor, before the application does. */
+    void onReport(RaftNodeReport report);
+}

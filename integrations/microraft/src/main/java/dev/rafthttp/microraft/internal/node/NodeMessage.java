@@ -1,0 +1,37 @@
+package dev.rafthttp.microraft.internal.node;
+
+import io.microraft.RaftEndpoint;
+import io.microraft.model.message.AppendEntriesFailureResponse;
+import io.microraft.model.message.AppendEntriesRequest;
+import io.microraft.model.message.RaftMessage;
+import java.util.List;
+
+/** A message between two replicas: one of MicroRaft's, possibly with an addition, or a forwarded request. */
+public sealed interface NodeMessage {
+    /** One of MicroRaft's messages as it is. */
+    record Plain(RaftMessage message) implements NodeMessage {}
+
+    /** An append without entries, with what its leader promises. A leader of version 0.2.0 promises nothing. */
+    record Heartbeat(AppendEntriesRequest message, boolean acceptsForwarded, boolean confirmsLeaseReads)
+            implements NodeMessage {}
+
+    /**
+     * A rejected append.
+     *
+     * @param hint the entry after which the leader should continue, or 0 if unknown. Any value is safe, because the
+     *     follower verifies the next append too
+     */
+    record Rejection(AppendEntriesFailureResponse message, long hint) implements NodeMessage {}
+
+    /** Asks the leader of a term to append operations, or for a read index if there are none. */
+    record Request(RaftEndpoint sender, int term, long id, List<Payload> operations) implements NodeMessage {}
+
+    /**
+     * The response to a {@link Request}.
+     *
+     * @param index the index of the first appended operation or the read index, or -1 after a refusal
+     * @param count how many of the operations were appended. The others never will be
+     * @param error why the next operation is invalid, or empty if it may be sent again
+     */
+    record Reply(RaftEndpoint sender, long id, long index, int count, String error) implements NodeMessage {}
+}

@@ -1,0 +1,205 @@
+package dev.rafthttp.microraft.internal.node;
+
+import io.microraft.RaftEndpoint;
+import io.microraft.impl.handler.AppendEntriesRequestHandler;
+import io.microraft.impl.handler.InstallSnapshotRequestHandler;
+import io.microraft.impl.handler.TriggerLeaderElectionHandler;
+import io.microraft.model.message.AppendEntriesRequest;
+import io.microraft.model.message.AppendEntriesSuccessResponse;
+import io.microraft.model.message.InstallSnapshotRequest;
+import io.microraft.model.message.InstallSnapshotResponse;
+import io.microraft.model.message.PreVoteRequest;
+import io.microraft.model.message.PreVoteResponse;
+import io.microraft.model.message.RaftMessage;
+import io.microraft.model.message.TriggerLeaderElectionRequest;
+import io.microraft.model.message.VoteRequest;
+import io.microraft.model.message.VoteResponse;
+import io.microraft.statemachine.StateMachine;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+
+/** The parts that extend one MicroRaft node, and the order in which they act. Confined to the node's executor. */
+final class NodeParts {
+    final HeapBudget.Part budget;
+    final Operations operations;
+    final RetainedLog log;
+    final Replication replication;
+    final ReadRounds rounds;
+    final KnownLeader leader;
+    final Elections elections;
+    final LeadershipTransfer transfer;
+    final CatchUp catchUp;
+    final Writes writes;
+    final Reads reads;
+
+    private final NodeLoop loop;
+    private final boolean usesLeaderLease;
+
+    /** Whether a call has timed out since the last pass. Set on any thread. */
+    private final AtomicBoolean hasTimeouts = new AtomicBoolean();
+
+    NodeParts(
+            NodeLoop loop,
+            NodeHost host,
+            HeapBudget.Part budget,
+            StateMachine stateMachine,
+            Random random,
+            BiConsumer<RaftEndpoint, NodeMessage> outbox) {
+        this.loop = loop;
+        this.budget = budget;
+        usesLeaderLease = host.shared().usesLeaderLease();
+        operations = new Operations(loop, host);
+        log = new RetainedLog(loop, budget);
+        replication = new Replication(loop, host, log, budget, outbox);
+        rounds = new ReadRounds(loop, replication, log);
+        leader = new KnownLeader(loop.state());
+        elections = new Elections(loop, leader, random, outbox);
+        transfer = new LeadershipTransfer(loop, host, replication, outbox);
+        catchUp = new CatchUp(loop);
+        Forwarding forwarding = new Forwarding(loop, leader, replication, host);
+        writes = new Writes(loop, forwarding, operations, log, budget);
+        reads = new Reads(loop, forwarding, rounds, stateMachine);
+    }
+
+    /** Any step may apply entries or write to the store, and so stop the node or change its role. */
+    void pass() {
+        if (hasTimeouts.getAndSet(false)) {
+            writes.purge();
+            reads.purge();
+        }
+        elections.advance();
+        if (refresh()) {
+            writes.advance();
+        }
+        if (refresh()) {
+            reads.request();
+            rounds.advance();
+            reads.answer();
+            replication.send();
+        }
+        if (refresh()) {
+            transfer.advance();
+            catchUp.update();
+            log.compact(replication.neededAfter());
+        }
+    }
+
+    /** Returns whether the node is still running. */
+    private boolean refresh() {
+        if (loop.isStopped()) {
+            return false;
+        }
+        replication.refresh();
+        return true;
+    }
+
+    /** Thread-safe. */
+    void onTimeout() {
+        if (!hasTimeouts.getAndSet(true)) {
+            loop.post(() -> {});
+        }
+    }
+
+    void handle(NodeMessage message) {
+        replication.refresh();
+        if (message instanceof NodeMessage.Plain plain) {
+            handle(plain.message(), message);
+        } else if (message instanceof NodeMessage.Heartbeat heartbeat) {
+            handleAppend(heartbeat.message(), message);
+        } else if (message instanceof NodeMessage.Rejection rejection) {
+            replication.onRejected(rejection.message(), rejection.hint());
+        } else if (message instanceof NodeMessage.Request request) {
+            if (request.operations().isEmpty()) {
+                reads.onRequest(request);
+            } else {
+                writes.onRequest(request);
+            }
+        } else if (message instanceof NodeMessage.Reply reply && !writes.onReply(reply)) {
+            reads.onIndex(reply.id(), reply.index());
+        }
+        catchUp.update();
+    }
+
+    private void handle(RaftMessage message, NodeMessage received) {
+        if (message instanceof AppendEntriesRequest append) {
+            handleAppend(append, received);
+        } else if (message instanceof AppendEntriesSuccessResponse response) {
+            replication.onAccepted(response);
+        } else if (message instanceof InstallSnapshotRequest snapshot) {
+            handleSnapshot(snapshot);
+        } else if (message instanceof InstallSnapshotResponse request) {
+            replication.onChunkRequest(request);
+        } else if (message instanceof PreVoteRequest request) {
+            replication.forEach(request.getSender()::equals, Progress::onCampaign);
+            elections.onPreVoteRequest(request);
+        } else if (message instanceof PreVoteResponse response) {
+            elections.onPreVoteResponse(response);
+        } else if (message instanceof VoteRequest request) {
+            replication.forEach(request.getSender()::equals, Progress::onCampaign);
+            elections.onVoteRequest(request);
+        } else if (message instanceof VoteResponse response) {
+            elections.onVoteResponse(response);
+        } else {
+            new TriggerLeaderElectionHandler(loop.raft(), (TriggerLeaderElectionRequest) message).run();
+        }
+    }
+
+    private void handleAppend(AppendEntriesRequest append, NodeMessage received) {
+        boolean isCurrent = append.getTerm() >= loop.state().term();
+        if (isCurrent) {
+            catchUp.beforeMessage(append);
+        }
+        new AppendEntriesRequestHandler(loop.raft(), append).run();
+        if (isCurrent) {
+            leader.onAppend(received);
+            elections.onAppend();
+            if (append.getLogEntries().isEmpty()) {
+                catchUp.reportIfLogWasLost(append);
+            }
+        }
+    }
+
+    /**
+     * Takes chunks only from the leader, because two members may cut the same state differently. MicroRaft discards
+     * what it has collected when the term changes, so all chunks of a snapshot come from one member.
+     */
+    private void handleSnapshot(InstallSnapshotRequest snapshot) {
+        if (!snapshot.isSenderLeader()) {
+            return;
+        }
+        if (snapshot.getTerm() >= loop.state().term()) {
+            catchUp.beforeMessage(snapshot);
+        }
+        new InstallSnapshotRequestHandler(loop.raft(), Models.fromSenderOnly(snapshot)).run();
+    }
+
+    void onUnreachable(Predicate<RaftEndpoint> replicas) {
+        replication.refresh();
+        replication.forEach(replicas, Progress::onUnreachable);
+        leader.onUnreachable(replicas);
+    }
+
+    void onDown(Predicate<RaftEndpoint> replicas) {
+        onUnreachable(replicas);
+        if (!usesLeaderLease) {
+            elections.onDown(replicas);
+        }
+    }
+
+    void beforeSnapshot() {
+        log.sync();
+        replication.forEach(Progress::abandonTransferIfTooOld);
+        log.releaseSnapshot();
+    }
+
+    void onTermination(boolean hasFailed) {
+        if (!hasFailed) {
+            replication.sendFarewell();
+        }
+        rounds.onTermination();
+        writes.onTermination(loop.name() + " has stopped");
+        reads.onTermination(loop.name() + " has stopped");
+    }
+}

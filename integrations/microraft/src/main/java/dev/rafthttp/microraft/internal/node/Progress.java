@@ -1,0 +1,442 @@
+package dev.rafthttp.microraft.internal.node;
+
+import io.microraft.RaftEndpoint;
+import io.microraft.model.log.LogEntry;
+import io.microraft.model.log.SnapshotChunk;
+import io.microraft.model.log.SnapshotEntry;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides what a leader sends to one follower, like the class of the same name in etcd's Raft. Confined to the node's
+ * executor.
+ *
+ * <p>A follower copies the <em>flow control number</em> of a message into its response. Steady appends have none,
+ * because msgappv2's compact frame cannot carry it. Any other message has one, and so its response cannot be mistaken
+ * for that of an append that was given up.
+ */
+final class Progress {
+    private enum State {
+        /** The follower may be gone, or its position is unknown. One append without entries is repeated. */
+        PROBE,
+        /** An append was lost. One is sent, and its response shows that all earlier ones have been answered. */
+        RECOVER,
+        /** Appends are sent ahead of the responses, within a window. */
+        REPLICATE,
+        /** The entries that the follower needs are gone. It is offered a snapshot, and requests its chunks. */
+        SNAPSHOT
+    }
+
+    private static final long STEADY_APPEND = 0;
+    private static final long HEARTBEAT = -1;
+
+    /** A larger append would keep the follower from working on it while the rest is still in transit. */
+    private static final long MAX_APPEND_BYTES = 2 << 20;
+
+    /** The messages that are spread over one round trip. Each append may cost both sides a sync. */
+    private static final int PER_ROUND_TRIP = 16;
+
+    private static final int MAX_IN_FLIGHT = 2 * PER_ROUND_TRIP;
+
+    /** On a fast link, waiting for the response and sending a larger batch costs less than sending ahead. */
+    private static final long MIN_APPEND_GAP_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+    private static final long MIN_ROUND_GAP_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+    private static final long PROBE_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long APPEND_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** How often a retry delay doubles. */
+    private static final int MAX_DOUBLINGS = 3;
+
+    private final RaftEndpoint follower;
+    private final Leader leader;
+    private final RetainedLog log;
+    private final Queue<Append> inFlight = new ArrayDeque<>();
+
+    private State state = State.PROBE;
+
+    /** The last entry that the follower is known to have. */
+    private long match;
+
+    /** The entry after which the next append starts. */
+    private long sent;
+
+    /** The flow control number of the current state's message. */
+    private long number = 1;
+
+    /** Whether nothing but heartbeats may be sent before a response or the {@link #deadline}. */
+    private boolean isWaiting;
+
+    private long deadline;
+    private int unansweredProbes;
+
+    /** The attempts that have failed since the follower last made progress. */
+    private int losses;
+
+    private boolean isResponsive;
+    private boolean isHeartbeatDue;
+    private boolean hasSentAny;
+    private long inFlightBytes;
+    private long lastAppendNanos;
+    private long appendResponseNanos;
+
+    /** The highest index that the follower can commit from the messages that were sent to it. */
+    private long sentCommit;
+
+    /** The rounds of reads that the follower has yet to confirm. */
+    private final Queue<Round> rounds = new ArrayDeque<>();
+
+    private long sentRound;
+    private long confirmedRound;
+    private long lastRoundNanos;
+    private long roundResponseNanos;
+
+    /** The snapshot whose chunks the follower has begun to request. It may outlive the node's own. */
+    private @Nullable SnapshotEntry transfer;
+
+    private record Append(long previous, long last, long bytes, long sentNanos) {}
+
+    private record Round(long number, long sentNanos) {}
+
+    /** What a follower's progress needs from its leader. */
+    interface Leader {
+        long now();
+
+        void wakeAt(long nanos);
+
+        long commitIndex();
+
+        /** Returns the number of the latest round of reads. */
+        long round();
+
+        long heartbeatPeriodNanos();
+
+        long windowBytes();
+
+        SnapshotEntry snapshot();
+
+        /** Returns the entries for one append, which are at least one. */
+        List<LogEntry> entries(RaftEndpoint follower, long previous, long maxBytes);
+
+        void sendAppend(RaftEndpoint follower, long previous, List<LogEntry> entries, long number);
+
+        /** @param chunk null to offer the snapshot */
+        void sendSnapshot(RaftEndpoint follower, SnapshotEntry snapshot, @Nullable SnapshotChunk chunk, long number);
+    }
+
+    /** @param guess the entry that the follower presumably has last */
+    Progress(RaftEndpoint follower, Leader leader, RetainedLog log, long guess) {
+        this.follower = follower;
+        this.leader = leader;
+        this.log = log;
+        sent = guess;
+    }
+
+    long match() {
+        return match;
+    }
+
+    long confirmedRound() {
+        return confirmedRound;
+    }
+
+    /** Returns whether the follower has responded since the last report or timeout. */
+    boolean isResponsive() {
+        return isResponsive;
+    }
+
+    /** Returns the index after which the log should be kept for this follower. */
+    long neededAfter() {
+        if (transfer != null) {
+            return transfer.getIndex();
+        }
+        return isResponsive && state != State.SNAPSHOT ? match : Long.MAX_VALUE;
+    }
+
+    /** Sends whatever is due, and returns whether that included entries. */
+    boolean send() {
+        long now = leader.now();
+        if (isWaiting && now - deadline >= 0) {
+            onTimeout();
+        }
+        if (transfer != null && transfer.getIndex() != leader.snapshot().getIndex()) {
+            abandonTransferIfTooOld();
+        }
+        if (sent < log.baseIndex() && isResponsive && state != State.SNAPSHOT && isFreeToSend()) {
+            enter(State.SNAPSHOT);
+        }
+        long before = sent;
+        if (state == State.REPLICATE) {
+            replicate(now);
+        } else if (!isWaiting) {
+            sendOne(now);
+        }
+        if (isResponsive) {
+            sendHeartbeatIfDue(now, sent > before);
+        }
+        if (isWaiting) {
+            leader.wakeAt(deadline);
+        }
+        return sent > before;
+    }
+
+    private boolean isFreeToSend() {
+        return state == State.REPLICATE || !isWaiting;
+    }
+
+    private void sendOne(long now) {
+        long timeout = leader.heartbeatPeriodNanos();
+        if (state == State.SNAPSHOT) {
+            leader.sendSnapshot(follower, transfer == null ? leader.snapshot() : transfer, null, number);
+        } else if (state == State.PROBE) {
+            sendEmpty(sent, number, now);
+            timeout = probeTimeout(unansweredProbes++);
+        } else {
+            sendEntries(number, now);
+            timeout = appendTimeout();
+        }
+        await(now + timeout);
+    }
+
+    private void replicate(long now) {
+        while (sent < log.lastIndex() && inFlight.size() < MAX_IN_FLIGHT && inFlightBytes < leader.windowBytes()) {
+            long due = lastAppendNanos + Math.max(MIN_APPEND_GAP_NANOS, appendResponseNanos / PER_ROUND_TRIP);
+            if (inFlight.isEmpty()) {
+                await(now + appendTimeout());
+            } else if (due - now > 0 && log.bytesBetween(sent, log.lastIndex()) < appendBytes()) {
+                leader.wakeAt(due);
+                return;
+            }
+            sendEntries(STEADY_APPEND, now);
+        }
+    }
+
+    private long appendBytes() {
+        return Math.min(MAX_APPEND_BYTES, leader.windowBytes() / 2);
+    }
+
+    private void sendEntries(long flowControlNumber, long now) {
+        List<LogEntry> entries = leader.entries(follower, sent, appendBytes());
+        long previous = sent;
+        sent += entries.size();
+        Append append = new Append(previous, sent, log.bytesBetween(previous, sent), now);
+        inFlight.add(append);
+        inFlightBytes += append.bytes;
+        lastAppendNanos = now;
+        hasSentAny = true;
+        sentCommit = Math.min(leader.commitIndex(), sent);
+        leader.sendAppend(follower, previous, entries, flowControlNumber);
+    }
+
+    /** A heartbeat overtakes the appends, so it may name only an entry that the follower has acknowledged. */
+    private void sendHeartbeatIfDue(long now, boolean hasSentEntries) {
+        boolean isAppendImminent = state == State.REPLICATE && sent < log.lastIndex();
+        boolean hasNewCommit = Math.min(leader.commitIndex(), match) > sentCommit;
+        if (isHeartbeatDue || isRoundDue(now) || (hasNewCommit && !hasSentEntries && !isAppendImminent)) {
+            sendHeartbeat(now);
+        }
+    }
+
+    void sendHeartbeat(long now) {
+        sendEmpty(match, HEARTBEAT, now);
+        sentCommit = Math.max(sentCommit, Math.min(leader.commitIndex(), match));
+    }
+
+    private boolean isRoundDue(long now) {
+        if (leader.round() == sentRound || rounds.size() >= MAX_IN_FLIGHT) {
+            return false;
+        }
+        long due = lastRoundNanos + Math.max(MIN_ROUND_GAP_NANOS, roundResponseNanos / PER_ROUND_TRIP);
+        if (rounds.isEmpty() || now - due >= 0) {
+            return true;
+        }
+        leader.wakeAt(due);
+        return false;
+    }
+
+    /** Every follower accepts the previous index 0, and responds with its commit index. */
+    private void sendEmpty(long previous, long flowControlNumber, long now) {
+        isHeartbeatDue = false;
+        if (leader.round() > sentRound && rounds.size() < MAX_IN_FLIGHT) {
+            rounds.add(new Round(leader.round(), now));
+            lastRoundNanos = now;
+        }
+        sentRound = leader.round();
+        leader.sendAppend(follower, previous < log.baseIndex() ? 0 : previous, List.of(), flowControlNumber);
+    }
+
+    private long probeTimeout(int attempts) {
+        return Math.min(leader.heartbeatPeriodNanos(), PROBE_RETRY_NANOS << Math.min(attempts, Integer.SIZE));
+    }
+
+    /** Grows after each loss, because a slow link may need longer than that for one append. */
+    private long appendTimeout() {
+        return Math.max(APPEND_RETRY_NANOS, 4 * appendResponseNanos) << Math.min(losses, MAX_DOUBLINGS);
+    }
+
+    private void await(long until) {
+        isWaiting = true;
+        deadline = until;
+    }
+
+    private void enter(State next) {
+        state = next;
+        number++;
+        isWaiting = false;
+        unansweredProbes = 0;
+        inFlight.clear();
+        inFlightBytes = 0;
+    }
+
+    /** Gives up the appends in flight. */
+    private void restart(State next) {
+        if (state != State.PROBE) {
+            sent = match;
+            sentCommit = 0;
+        }
+        enter(next);
+    }
+
+    private void onTimeout() {
+        if (state == State.RECOVER || state == State.REPLICATE) {
+            losses++;
+            restart(State.PROBE);
+        }
+        isResponsive &= state == State.SNAPSHOT;
+        isWaiting = false;
+    }
+
+    void onHeartbeatDue() {
+        isHeartbeatDue = true;
+    }
+
+    /** A follower that campaigns has restarted or was misled by a report, so it should hear from its leader now. */
+    void onCampaign() {
+        isHeartbeatDue = true;
+        isWaiting &= isResponsive;
+    }
+
+    /** The transport may have lost messages to the follower. */
+    void onUnreachable() {
+        isResponsive = false;
+        if (state != State.PROBE) {
+            restart(State.PROBE);
+            // An entry that the transport drops again and again must not keep the leader busy.
+            if (losses++ > 0) {
+                await(leader.now() + probeTimeout(losses - 2));
+            }
+        }
+    }
+
+    /** Any response of this term confirms the round of reads that its request named. */
+    void onResponse(long round) {
+        confirmedRound = Math.max(confirmedRound, round);
+        while (!rounds.isEmpty() && rounds.element().number <= round) {
+            Round answered = rounds.remove();
+            if (answered.number == round && isResponsive) {
+                roundResponseNanos = smooth(roundResponseNanos, leader.now() - answered.sentNanos);
+            }
+        }
+    }
+
+    private static long smooth(long average, long sample) {
+        return average + (sample - average) / 8;
+    }
+
+    /** @param index an entry that the follower shares with the leader, and has stored */
+    void onAccepted(long index, long flowControlNumber) {
+        boolean hasAdvanced = index > match;
+        match = Math.max(match, index);
+        if (hasAdvanced || match == log.lastIndex()) {
+            losses = 0;
+        }
+        if (transfer != null && match >= transfer.getIndex()) {
+            transfer = null;
+        }
+        if (state == State.REPLICATE) {
+            onAcceptedSteadily(index, flowControlNumber);
+        } else if (state == State.SNAPSHOT) {
+            if (match >= log.baseIndex() || (hasAdvanced && transfer == null)) {
+                restart(State.REPLICATE);
+            }
+        } else if (flowControlNumber == number) {
+            onProbeAccepted(hasAdvanced);
+        }
+    }
+
+    private void onAcceptedSteadily(long index, long flowControlNumber) {
+        long now = leader.now();
+        while (!inFlight.isEmpty() && inFlight.element().last <= index) {
+            Append acknowledged = inFlight.remove();
+            inFlightBytes -= acknowledged.bytes;
+            appendResponseNanos = smooth(appendResponseNanos, now - acknowledged.sentNanos);
+            deadline = now + appendTimeout();
+        }
+        sent = Math.max(sent, match);
+        isWaiting = !inFlight.isEmpty();
+        // A follower whose log is full accepts only the first entries of an append.
+        if (isWaiting && flowControlNumber == STEADY_APPEND && index > inFlight.element().previous) {
+            restart(State.RECOVER);
+        }
+    }
+
+    private void onProbeAccepted(boolean hasAdvanced) {
+        boolean isComplete = state == State.RECOVER ? match >= sent : !hasSentAny;
+        isResponsive = true;
+        if (isComplete || match == log.lastIndex()) {
+            enter(State.REPLICATE);
+        } else if (state == State.PROBE || hasAdvanced) {
+            enter(State.RECOVER);
+        } else {
+            // The follower's log is full, so only the timer repeats the append.
+            return;
+        }
+        sent = match;
+    }
+
+    /**
+     * @param previous the entry that the follower lacks, or has with another term
+     * @param hint see {@link NodeMessage.Rejection}
+     */
+    void onRejected(long previous, long hint, long flowControlNumber) {
+        boolean isCurrent = flowControlNumber == (state == State.REPLICATE ? STEADY_APPEND : number);
+        if (!isCurrent || state == State.SNAPSHOT) {
+            return;
+        }
+        isResponsive = true;
+        if (previous <= match) {
+            // The follower has lost its log, and with it its votes, so it must stay behind. A heartbeat shows it that.
+            isHeartbeatDue = true;
+        } else if (state == State.PROBE) {
+            sent = Math.max(match, hint > 0 ? Math.min(hint, previous - 1) : previous - 1);
+            enter(State.PROBE);
+        } else if (sent > match) {
+            restart(State.RECOVER);
+        }
+    }
+
+    void onChunkRequest(long snapshotIndex, int chunkIndex) {
+        if (state != State.SNAPSHOT) {
+            return;
+        }
+        if (transfer == null && snapshotIndex == leader.snapshot().getIndex()) {
+            transfer = log.copyOfSnapshot();
+        }
+        if (transfer == null || snapshotIndex != transfer.getIndex()) {
+            isWaiting = false;
+            return;
+        }
+        leader.sendSnapshot(follower, transfer, Models.chunksOf(transfer).get(chunkIndex), number);
+        await(leader.now() + leader.heartbeatPeriodNanos());
+    }
+
+    /** A transfer continues past newer snapshots while memory allows, because it might otherwise never finish. */
+    void abandonTransferIfTooOld() {
+        if (transfer != null && !log.hasRoomForSnapshotAt(transfer.getIndex())) {
+            transfer = null;
+        }
+    }
+}

@@ -1,0 +1,207 @@
+package dev.rafthttp.microraft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.microraft.SimulatedCluster.Member;
+import io.microraft.MembershipChangeMode;
+import io.microraft.Ordered;
+import io.microraft.QueryPolicy;
+import io.microraft.RaftConfig;
+import io.microraft.exception.CannotReplicateException;
+import io.microraft.exception.IndeterminateStateException;
+import io.microraft.report.RaftGroupMembers;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Writes and reads at all members while messages are lost or late, and members crash, campaign, join and leave. A
+ * write's result is its position in the list, and a read's is the length, so the order in real time is easy to check.
+ */
+class LinearizabilityTest extends Simulation {
+    private static final int SEEDS = Integer.getInteger("linearizability.seeds", 8);
+
+    /** The highest result so far. Every call that begins later must see it. */
+    private int highestResult;
+
+    private final Map<String, Integer> positions = new HashMap<>();
+    private final Set<String> notApplied = new HashSet<>();
+    private final List<String> violations = new ArrayList<>();
+    private final List<WordList> states = new ArrayList<>();
+    private final List<CompletableFuture<?>> calls = new ArrayList<>();
+    private final Set<Long> killed = new TreeSet<>();
+    private long lastId;
+    private int reads;
+
+    static Stream<Arguments> seeds() {
+        return IntStream.rangeClosed(3, 5)
+                .boxed()
+                .flatMap(voters -> IntStream.range(0, SEEDS).mapToObj(seed -> Arguments.of(voters, seed)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void shouldBeLinearizableAndApplyEachWriteAtMostOnce(int voters, int seed) {
+        cluster = new SimulatedCluster(voters, seed * 10L + voters);
+        cluster.config = RaftConfig.newBuilder()
+                .setCommitCountToTakeSnapshot(40)
+                .setMaxPendingLogEntryCount(20)
+                .build();
+        cluster.stateMachines = id -> {
+            states.add(new TwoChunks());
+            return states.get(states.size() - 1);
+        };
+        lastId = voters;
+        cluster.start();
+
+        for (int phase = 0; phase < 40; phase++) {
+            injectFault(voters);
+            for (int i = 0; i < 25; i++) {
+                call(any(cluster.members()));
+                cluster.runFor(Duration.ofNanos(cluster.random.nextInt(i % 5 == 0 ? 150_000_000 : 2_000_000)));
+            }
+            cluster.sent.clear();
+        }
+        heal();
+
+        cluster.runUntil(() -> calls.stream().allMatch(CompletableFuture::isDone));
+        cluster.runUntil(
+                () -> cluster.members().stream().anyMatch(member -> member.leads() && member.member.isCaughtUp()));
+        cluster.runFor(Duration.ofSeconds(20));
+        Member leader =
+                cluster.members().stream().filter(Member::leads).findAny().orElseThrow();
+        List<String> history = leader.state.words;
+        assertThat(violations).isEmpty();
+        assertThat(history).doesNotHaveDuplicates().noneMatch(notApplied::contains);
+        positions.forEach(
+                (word, position) -> assertThat(history.get(position - 1)).isEqualTo(word));
+        states.forEach(state -> assertThat(state.words).isEqualTo(history.subList(0, state.words.size())));
+        leader.node()
+                .getCommittedMembers()
+                .getMembers()
+                .forEach(member -> assertThat(cluster.member(MemberEndpoint.idOf(member)).state.words)
+                        .isEqualTo(history));
+        assertThat(Math.min(reads, positions.size()))
+                .as("successful calls of each kind")
+                .isGreaterThan(20);
+    }
+
+    private void call(Member member) {
+        String word = "w" + calls.size();
+        int floor = highestResult;
+        int kind = cluster.random.nextInt(6);
+        boolean isWrite = kind < 3;
+        CompletableFuture<Ordered<Integer>> call = switch (kind) {
+            case 0 -> member.node().replicate(word);
+            case 1, 2 -> member.member.replicate(word, Duration.ofMillis(1 + cluster.random.nextInt(3000)));
+            case 3 ->
+                member.node().query(WordList.LENGTH, QueryPolicy.LEADER_LEASE, Optional.empty(), Optional.empty());
+            default -> member.read();
+        };
+        calls.add(call.whenComplete((result, failure) -> {
+            if (result != null) {
+                if (result.getResult() < floor + (isWrite ? 1 : 0)) {
+                    violations.add(word + " of kind " + kind + " returned " + result.getResult() + " after " + floor);
+                }
+                highestResult = Math.max(highestResult, result.getResult());
+                if (isWrite) {
+                    positions.put(word, result.getResult());
+                } else {
+                    reads++;
+                }
+            } else if (failure instanceof CannotReplicateException) {
+                notApplied.add(word);
+            } else if (kind != 0 && kind != 3 && !(isWrite && failure instanceof IndeterminateStateException)) {
+                violations.add(word + " failed with " + failure);
+            }
+        }));
+    }
+
+    private void injectFault(int voters) {
+        Random random = cluster.random;
+        Member victim = any(cluster.members());
+        Member leader =
+                cluster.members().stream().filter(Member::leads).findAny().orElse(victim);
+        victim.store.isContended = random.nextBoolean();
+        switch (random.nextInt(11)) {
+            case 0 -> cluster.losing = message -> random.nextInt(10) == 0;
+            case 1 -> {
+                cluster.losing = SimulatedCluster.touching(leader);
+                cluster.members().forEach(member -> member.reportDown(leader));
+            }
+            case 2 -> cluster.delayMicros = message -> random.nextInt(random.nextInt(30) == 0 ? 1_500_000 : 3000);
+            case 3 -> kill(random.nextBoolean() ? victim : leader);
+            case 4 -> leader.member.transferLeadership();
+            case 5 -> cluster.members().forEach(member -> member.reportDown(any(cluster.members())));
+            case 6, 7 -> changeMembership(leader, voters);
+            default -> heal();
+        }
+    }
+
+    private void kill(Member member) {
+        if (cluster.members().size() > 1 && !member.isStopped()) {
+            member.kill();
+            killed.add(member.id);
+        }
+    }
+
+    private void changeMembership(Member leader, int voters) {
+        RaftGroupMembers members = leader.node().getCommittedMembers();
+        if (members.getVotingMembers().size() > voters) {
+            leader.node()
+                    .changeMembership(
+                            any(List.copyOf(members.getVotingMembers())),
+                            MembershipChangeMode.REMOVE_MEMBER,
+                            members.getLogIndex());
+        } else {
+            leader.node()
+                    .changeMembership(
+                            cluster.start(++lastId).endpoint,
+                            MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER,
+                            members.getLogIndex());
+        }
+    }
+
+    private void heal() {
+        cluster.losing = message -> false;
+        cluster.delayMicros = message -> 100 + cluster.random.nextInt(500);
+        killed.forEach(cluster::start);
+        killed.clear();
+    }
+
+    private <T> T any(List<T> choices) {
+        return choices.get(cluster.random.nextInt(choices.size()));
+    }
+
+    /** Keeps transfers short. */
+    private static final class TwoChunks extends WordList {
+        @Override
+        public void takeSnapshot(long index, Consumer<Object> chunks) {
+            chunks.accept(String.join(" ", words.subList(0, words.size() / 2)));
+            chunks.accept(String.join(" ", words.subList(words.size() / 2, words.size())));
+        }
+
+        @Override
+        public void installSnapshot(long index, List<Object> chunks) {
+            super.installSnapshot(
+                    index,
+                    chunks.stream()
+                            .<Object>flatMap(chunk -> Stream.of(((String) chunk).split(" ")))
+                            .toList());
+        }
+    }
+}

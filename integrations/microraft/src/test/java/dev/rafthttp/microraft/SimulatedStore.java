@@ -1,0 +1,215 @@
+package dev.rafthttp.microraft;
+
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.log.Log;
+import dev.rafthttp.microraft.internal.SharedStore;
+import dev.rafthttp.microraft.internal.node.Payload;
+import dev.rafthttp.testkit.Undeclared;
+import io.microraft.RaftEndpoint;
+import io.microraft.model.impl.DefaultRaftModelFactory;
+import io.microraft.model.log.LogEntry;
+import io.microraft.model.log.RaftGroupMembersView;
+import io.microraft.model.log.SnapshotChunk;
+import io.microraft.model.log.SnapshotEntry;
+import io.microraft.model.persistence.RaftEndpointPersistentState;
+import io.microraft.model.persistence.RaftTermPersistentState;
+import io.microraft.persistence.RestoredRaftState;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Queue;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/** One replica's disk. A crash keeps a prefix of the writes that were not synced. */
+final class SimulatedStore implements SharedStore<OperationCodec> {
+    private final Consumer<Runnable> syncLater;
+    private final Queue<Runnable> unsynced = new ArrayDeque<>();
+    private final NavigableMap<Long, LogEntry> entries = new TreeMap<>();
+    private final Map<Long, NavigableMap<Integer, SnapshotChunk>> chunks = new HashMap<>();
+    private CompletableFuture<Void> sync = CompletableFuture.completedFuture(null);
+    private RaftEndpointPersistentState endpoint;
+    private RaftGroupMembersView founders;
+    private RaftTermPersistentState term =
+            new DefaultRaftModelFactory().createRaftTermPersistentStateBuilder().build();
+    private SnapshotEntry snapshot;
+    private Log current;
+
+    boolean isContended;
+    int syncs;
+
+    /** Thrown by the next flush. */
+    Throwable failure;
+
+    SimulatedStore(Consumer<Runnable> syncLater) {
+        this.syncLater = syncLater;
+    }
+
+    void crash(Random random) {
+        for (int kept = random.nextInt(unsynced.size() + 1); kept > 0; kept--) {
+            unsynced.remove().run();
+        }
+        unsynced.clear();
+        sync = CompletableFuture.completedFuture(null);
+        current = null;
+    }
+
+    long snapshotIndex() {
+        return snapshot == null ? 0 : snapshot.getIndex();
+    }
+
+    int durableTerm() {
+        return term.getTerm();
+    }
+
+    @Override
+    public Opened open(ClusterId cluster, MemberId member, long group, OperationCodec operations) {
+        chunks.clear();
+        LogEntry atSnapshot = entries.get(snapshotIndex());
+        if (atSnapshot != null && atSnapshot.getTerm() != snapshot.getTerm()) {
+            entries.clear();
+        }
+        List<LogEntry> log = entries.tailMap(snapshotIndex(), false).values().stream()
+                .map(SimulatedStore::copy)
+                .toList();
+        current = new ReplicaLog();
+        return new Opened(
+                current, founders == null ? null : new RestoredRaftState(endpoint, founders, term, snapshot, log));
+    }
+
+    /** The node releases the payloads of its own entries. */
+    private static LogEntry copy(LogEntry entry) {
+        return new DefaultRaftModelFactory()
+                .createLogEntryBuilder()
+                .setIndex(entry.getIndex())
+                .setTerm(entry.getTerm())
+                .setOperation(
+                        entry.getOperation() instanceof Payload payload
+                                ? new Payload(payload.bytes())
+                                : entry.getOperation())
+                .build();
+    }
+
+    private final class ReplicaLog implements Log {
+        private void write(Runnable change) {
+            if (equals(current)) {
+                unsynced.add(change);
+                sync = sync.isDone() ? new CompletableFuture<>() : sync;
+            }
+        }
+
+        @Override
+        public void flush() {
+            if (failure != null) {
+                Undeclared.raise(failure);
+            }
+            if (equals(current) && !unsynced.isEmpty()) {
+                syncs++;
+                while (!unsynced.isEmpty()) {
+                    unsynced.remove().run();
+                }
+                sync.complete(null);
+            }
+        }
+
+        @Override
+        public CompletableFuture<Void> flushAsync() {
+            syncLater.accept(this::flush);
+            return sync;
+        }
+
+        @Override
+        public void persistAndFlushLocalEndpoint(RaftEndpointPersistentState state) {
+            write(() -> endpoint = state);
+            flush();
+        }
+
+        @Override
+        public void persistAndFlushInitialGroupMembers(RaftGroupMembersView members) {
+            write(() -> founders = members);
+            flush();
+        }
+
+        @Override
+        public void persistTerm(RaftTermPersistentState state) {
+            write(() -> term = state);
+        }
+
+        @Override
+        public void persistAndFlushTerm(RaftTermPersistentState state) {
+            persistTerm(state);
+            flush();
+        }
+
+        @Override
+        public void persistLogEntries(List<LogEntry> appended) {
+            appended.stream()
+                    .map(SimulatedStore::copy)
+                    .forEach(entry -> write(() -> entries.put(entry.getIndex(), entry)));
+        }
+
+        @Override
+        public void persistSnapshotChunk(SnapshotChunk chunk) {
+            write(() -> {
+                NavigableMap<Integer, SnapshotChunk> received =
+                        chunks.computeIfAbsent(chunk.getIndex(), index -> new TreeMap<>());
+                received.put(chunk.getSnapshotChunkIndex(), chunk);
+                if (received.size() == chunk.getSnapshotChunkCount()) {
+                    snapshot = new DefaultRaftModelFactory()
+                            .createSnapshotEntryBuilder()
+                            .setIndex(chunk.getIndex())
+                            .setTerm(chunk.getTerm())
+                            .setGroupMembersView(chunk.getGroupMembersView())
+                            .setSnapshotChunks(List.copyOf(received.values()))
+                            .build();
+                    chunks.remove(chunk.getIndex());
+                }
+            });
+        }
+
+        @Override
+        public void truncateLogEntriesFrom(long index) {
+            write(() -> entries.tailMap(index, true).clear());
+        }
+
+        @Override
+        public void truncateLogEntriesUntil(long index) {
+            write(() -> entries.headMap(snapshotIndex(), true).clear());
+        }
+
+        @Override
+        public void deleteSnapshotChunks(long index, int chunkCount) {
+            write(() -> chunks.remove(index));
+        }
+
+        @Override
+        public boolean isDurable() {
+            return unsynced.isEmpty();
+        }
+
+        @Override
+        public boolean isContended() {
+            return isContended;
+        }
+
+        @Override
+        public CompletableFuture<IOException> failure() {
+            return new CompletableFuture<>();
+        }
+
+        @Override
+        public void checkReplica(RaftEndpoint local) {}
+
+        @Override
+        public void persistIfEmpty(SnapshotEntry taken) {}
+
+        @Override
+        public void close() {}
+    }
+}
