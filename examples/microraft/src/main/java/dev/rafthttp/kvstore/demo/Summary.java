@@ -1,6 +1,5 @@
 package dev.rafthttp.kvstore.demo;
 
-import dev.rafthttp.kvstore.kv.KvNode;
 import dev.rafthttp.kvstore.kv.Replica;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -57,12 +56,7 @@ record Summary(
                 latencyMillis(latencies.getValueAtPercentile(50)),
                 latencyMillis(latencies.getValueAtPercentile(99)),
                 latencyMillis(latencies.getMaxValue()));
-        line(
-                out,
-                "failover pause",
-                "%.2f s, including MicroRaft's %d s leader timeout",
-                seconds(failoverPause),
-                KvNode.LEADER_TIMEOUT_SECONDS);
+        line(out, "failover pause", "%.2f s", seconds(failoverPause));
         line(out, "retried attempts", "%,d", retries);
         line(
                 out,

@@ -14,8 +14,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated map. Keys are sorted so that all replicas split a snapshot into identical chunks, which lets MicroRaft
- * fetch chunks from several members in parallel.
+ * The replicated map. Keys are sorted, so that replicas can be compared by a digest.
  *
  * <p>Only the Raft thread modifies the map. Any thread may call {@link #get}, {@link #contents} and {@link
  * #appliedIndex}; they block for at most one command.
