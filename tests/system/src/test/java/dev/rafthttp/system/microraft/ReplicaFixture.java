@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.admin.config.ApiSettings;
+import dev.rafthttp.dashboard.Dashboard;
 import dev.rafthttp.microraft.MemberEndpoint;
 import dev.rafthttp.microraft.MicroRaftGroups;
 import dev.rafthttp.microraft.MicroRaftMember;
@@ -16,7 +17,9 @@ import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.transport.JettyRaftTransport;
 import io.microraft.MembershipChangeMode;
+import io.microraft.Ordered;
 import io.microraft.RaftConfig;
 import io.microraft.RaftNode;
 import io.microraft.RaftNodeStatus;
@@ -25,6 +28,9 @@ import io.microraft.statemachine.StateMachine;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.HashMap;
@@ -47,16 +53,20 @@ import org.jspecify.annotations.Nullable;
 abstract class ReplicaFixture extends SidecarFixture {
     static final int MAX_MESSAGE_BYTES = 64 << 10;
     static final long GROUP = 7;
+    private static final HttpClient HTTP =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     final List<RaftTransportException> failures = new CopyOnWriteArrayList<>();
     OperationCodec codec = OperationCodec.strings();
     RaftNodeReportListener listener = report -> {};
     RaftConfig config = config().build();
+    Consumer<Journal> onNewJournal = journal -> {};
 
     private final Setup setup;
     private final List<MemberEndpoint> endpoints = LongStream.rangeClosed(1, 4)
             .mapToObj(id -> MemberEndpoint.of(id, FreeUrls.next().toString()))
             .toList();
+    private final Map<Integer, URI> dashboards = new HashMap<>();
     private final Map<Integer, URI> sidecars = new HashMap<>();
     private final Map<Integer, MemberStore> stores = new HashMap<>();
     private final Map<Integer, Member> members = new HashMap<>();
@@ -75,6 +85,8 @@ abstract class ReplicaFixture extends SidecarFixture {
             BooleanSupplier caughtUp,
             Supplier<CompletableFuture<Void>> transfer,
             Runnable close,
+            Function<String, CompletableFuture<Ordered<Object>>> replicate,
+            Function<String, CompletableFuture<Ordered<Object>>> query,
             @Nullable MicroRaftGroups groups) {}
 
     ReplicaFixture(Setup setup) {
@@ -138,25 +150,35 @@ abstract class ReplicaFixture extends SidecarFixture {
                 .reportListener(listener)
                 .onFailure(failures::add);
         if (sidecar == null) {
-            builder.transport(transport -> transport.maxMessageBytes(MAX_MESSAGE_BYTES));
+            builder.transport(transport -> configure(id, transport));
         } else {
             builder.sidecar(sidecar);
         }
         Journal journal = new Journal();
+        onNewJournal.accept(journal);
         MicroRaftMember member = builder.build(journal, codec, storage(id));
         member.start();
-        return new Member(member.node(), journal, member::isCaughtUp, member::transferLeadership, member::close, null);
+        return new Member(
+                member.node(),
+                journal,
+                member::isCaughtUp,
+                member::transferLeadership,
+                member::close,
+                operation -> member.replicate(operation, AWAIT_TIMEOUT),
+                operation -> member.query(operation, AWAIT_TIMEOUT),
+                null);
     }
 
     private Member startGroups(int id, @Nullable URI sidecar) {
         MicroRaftGroups.Builder builder = MicroRaftGroups.builder(Sidecars.CLUSTER, endpoint(id), founders())
                 .onFailure(failures::add);
         if (sidecar == null) {
-            builder.transport(transport -> transport.maxMessageBytes(MAX_MESSAGE_BYTES));
+            builder.transport(transport -> configure(id, transport));
         } else {
             builder.sidecar(sidecar);
         }
         Journal journal = new Journal();
+        onNewJournal.accept(journal);
         MicroRaftGroups groups = builder.build(codec);
         RaftNode node = groups.add(
                         GROUP,
@@ -169,7 +191,26 @@ abstract class ReplicaFixture extends SidecarFixture {
                 .join();
         groups.start();
         return new Member(
-                node, journal, () -> groups.isCaughtUp(GROUP), groups::transferLeadership, groups::close, groups);
+                node,
+                journal,
+                () -> groups.isCaughtUp(GROUP),
+                groups::transferLeadership,
+                groups::close,
+                operation -> groups.replicate(GROUP, operation, AWAIT_TIMEOUT),
+                operation -> groups.query(GROUP, operation, AWAIT_TIMEOUT),
+                groups);
+    }
+
+    private void configure(int id, JettyRaftTransport.Builder transport) {
+        URI dashboard = FreeUrls.next();
+        dashboards.put(id, dashboard);
+        Dashboard.builder(dashboard.getHost(), dashboard.getPort()).addTo(transport.maxMessageBytes(MAX_MESSAGE_BYTES));
+    }
+
+    /** Requests a path from a member's sidecar, or from its embedded dashboard. */
+    HttpResponse<String> get(int id, String path) throws IOException, InterruptedException {
+        URI server = sidecars.containsKey(id) ? sidecars.get(id) : dashboards.get(id);
+        return HTTP.send(HttpRequest.newBuilder(server.resolve(path)).build(), HttpResponse.BodyHandlers.ofString());
     }
 
     private URI startSidecar(int id) {
@@ -263,10 +304,14 @@ abstract class ReplicaFixture extends SidecarFixture {
     static final class Journal implements StateMachine {
         final List<Object> operations = new CopyOnWriteArrayList<>();
         volatile Runnable beforeOperation = () -> {};
+        volatile Runnable beforeInstall = () -> {};
 
         @Override
         public Object runOperation(long commitIndex, Object operation) {
             beforeOperation.run();
+            if (operation.equals("size?")) {
+                return operations.size();
+            }
             if (!operation.equals("")) {
                 operations.add(operation);
             }
@@ -281,6 +326,7 @@ abstract class ReplicaFixture extends SidecarFixture {
 
         @Override
         public void installSnapshot(long commitIndex, List<Object> chunks) {
+            beforeInstall.run();
             operations.clear();
             operations.addAll(chunks.subList(1, chunks.size()));
         }
