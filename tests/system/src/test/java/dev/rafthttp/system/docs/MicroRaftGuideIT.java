@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import javax.tools.ToolProvider;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -61,7 +62,10 @@ class MicroRaftGuideIT {
     void shouldKeepWordsWhenMembersRestartAndOneIsReplaced() throws IOException {
         start(true, 1, 2, 3);
         typeAtLeader("hello");
-        awaitOutput("words: hello");
+        for (ChildProcess member : members.values()) {
+            assertThat(type(member, "again")).isEqualTo("done");
+        }
+        awaitOutput("words: hello again again again");
         assertThat(get("http://127.0.0.1:8081/")).contains("<html");
         assertThat(get("http://127.0.0.1:8081/v1/status")).contains("\"leader\"");
 
@@ -80,6 +84,22 @@ class MicroRaftGuideIT {
         stop(1);
         typeAtLeader("world");
         awaitOutput("world");
+    }
+
+    @Test
+    void shouldCompileEveryListing() throws IOException {
+        List<String> arguments = new ArrayList<>(
+                List.of("-proc:none", "-cp", System.getProperty("java.class.path"), "-d", directory.toString()));
+        Matcher listing = Pattern.compile("(?s)```java\\n(.*?class (\\w+).*?)```")
+                .matcher(Files.readString(Checkout.resolve("docs/guides/microraft.md")));
+        while (listing.find()) {
+            arguments.add(Files.writeString(directory.resolve(listing.group(2) + ".java"), listing.group(1))
+                    .toString());
+        }
+
+        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
+                .isZero();
+        assertThat(directory.resolve("Shards.class")).exists();
     }
 
     private void start(boolean isNew, int... ids) throws IOException {
