@@ -562,6 +562,10 @@ final class Simulation {
                 renew(sender);
             }
             pass(400 * World.MILLIS);
+            if (link.peer.status().lanes().values().stream().anyMatch(lane -> lane.inFlight() > 1)) {
+                // The large message alone can take that long through the smallest TCP window.
+                pass(200 * World.MILLIS);
+            }
             checker.requireArrived(first, group -> group != Member.STALLED_GROUP);
             world.failIfViolated();
         }
