@@ -57,11 +57,35 @@ class DeadPeerIT {
             sender.transport().addPeer(PEER, List.of(url));
             awaitAttached(sender);
             sender.unreachableAtNanos.clear();
+            sender.downAtNanos.clear();
             long start = System.nanoTime();
             peer.suspend();
             expectUnreachable(sender, start, "a paused process");
+            assertThat(sender.downAtNanos).hasSize(1);
             peer.resume();
             awaitAttached(sender);
+        }
+    }
+
+    /** The unreachable timeout is long, so silence cannot be the reason. */
+    @Test
+    void shouldReportDownWhenProcessIsKilled(@TempDir Path directory) throws IOException {
+        try (ChildProcess peer =
+                        Jvm.main(List.of(), PausedProcess.class, List.of()).startPiped(directory.resolve("log"));
+                TestMember sender = new TestMember(1, builder -> builder)) {
+            sender.transport()
+                    .addPeer(
+                            PEER,
+                            List.of(URI.create(peer.process().inputReader().readLine())));
+            awaitAttached(sender);
+
+            long start = System.nanoTime();
+            peer.process().toHandle().destroyForcibly();
+
+            await().untilAsserted(() -> assertThat(sender.downAtNanos).hasSize(1));
+            System.out.printf(
+                    "a killed process: down after %d ms%n",
+                    TimeUnit.NANOSECONDS.toMillis(sender.downAtNanos.element() - start));
         }
     }
 

@@ -104,6 +104,7 @@ abstract class ProxyFixture {
         load.assertIntactAndInOrder();
         load.assertOnStreams();
         assertThat(sender.unreachableAtNanos).isEmpty();
+        assertThat(sender.downAtNanos).isEmpty();
     }
 
     /** Returns the logged warnings that report a detected proxy or a failed dial to the receiver. */

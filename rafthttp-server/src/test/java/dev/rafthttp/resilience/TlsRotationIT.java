@@ -182,6 +182,7 @@ class TlsRotationIT {
         });
         assertThat(to.statusOf(from.id()).inboundDropped()).isEmpty();
         assertThat(from.unreachableAtNanos).isEmpty();
+        assertThat(to.downAtNanos).isEmpty();
     }
 
     /** Rotates certificates 100 times and the CA 10 times, with both CAs trusted during each transition. */
