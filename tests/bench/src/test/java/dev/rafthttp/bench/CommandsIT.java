@@ -156,7 +156,7 @@ class CommandsIT {
     @Test
     void shouldCompareLatencyAndReadsOverDelayedLink() {
         int status = run(("writes --stores=microraft-groups,sofajraft --log=disk --round-trips=10 --writers=2"
-                        + " --rate=100 --readers=2 --first=0 --warm-up=0 --seconds=1 --rounds=1")
+                        + " --rate=100 --readers=2 --follower --first=0 --warm-up=0 --seconds=1 --rounds=1")
                 .split(" "));
 
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
@@ -164,7 +164,9 @@ class CommandsIT {
                 .contains(
                         "| 10 ms, 2 writers: writes/s | N | N |",
                         "| 10 ms, 100 writes/s: p50, ms | N | N |",
-                        "| 10 ms, 2 readers: reads/s | N | N |");
+                        "| 10 ms, 2 readers: reads/s | N | N |",
+                        "| 10 ms, 2 writers at a follower: writes/s | N |  |",
+                        "| 10 ms, 2 readers at a follower: reads/s | N | N |");
     }
 
     @ParameterizedTest

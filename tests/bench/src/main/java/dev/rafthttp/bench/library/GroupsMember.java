@@ -3,12 +3,10 @@ package dev.rafthttp.bench.library;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.microraft.MicroRaftGroups;
-import io.microraft.QueryPolicy;
 import io.microraft.RaftConfig;
 import io.microraft.RaftNode;
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 
@@ -40,12 +38,12 @@ public final class GroupsMember extends StatelessMember {
 
     @Override
     public CompletableFuture<?> write(int group, byte[] value) {
-        return nodes.get(group).replicate(UnsafeByteOperations.unsafeWrap(value));
+        return groups.replicate(group + 1L, UnsafeByteOperations.unsafeWrap(value), TIMEOUT);
     }
 
     @Override
     public CompletableFuture<?> read(int group) {
-        return nodes.get(group).query(ByteString.EMPTY, QueryPolicy.LINEARIZABLE, Optional.empty(), Optional.empty());
+        return groups.query(group + 1L, ByteString.EMPTY, TIMEOUT);
     }
 
     @Override

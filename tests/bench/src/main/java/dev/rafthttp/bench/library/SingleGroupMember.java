@@ -20,7 +20,7 @@ public final class SingleGroupMember extends StatelessMember {
 
     @Override
     public CompletableFuture<?> write(int group, byte[] value) {
-        return member.node().replicate(UnsafeByteOperations.unsafeWrap(value));
+        return member.replicate(UnsafeByteOperations.unsafeWrap(value), TIMEOUT);
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.microraft.RaftNode;
 import io.microraft.report.RaftTerm;
 import io.microraft.statemachine.StateMachine;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -17,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A durable MicroRaft member for comparison with other libraries: no TLS, and a state machine that does nothing. */
 abstract class StatelessMember implements LibraryMember {
+    static final Duration TIMEOUT = Duration.ofSeconds(10);
+
     final List<MemberEndpoint> endpoints;
     final MemberEndpoint local;
     final MemberStore store;
