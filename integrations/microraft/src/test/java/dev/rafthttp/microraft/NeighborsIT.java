@@ -1,13 +1,14 @@
 package dev.rafthttp.microraft;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.microraft.fixture.NoOpStateMachine;
-import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.testkit.Timeouts;
 import io.microraft.RaftConfig;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
@@ -31,7 +32,7 @@ class NeighborsIT {
     private static final RaftConfig CONFIG = RaftConfig.newBuilder()
             .setLeaderElectionTimeoutMillis(500)
             .setLeaderHeartbeatPeriodSecs(1)
-            .setLeaderHeartbeatTimeoutSecs(60)
+            .setLeaderHeartbeatTimeoutSecs(600)
             .build();
 
     private final List<MemberEndpoint> endpoints = LongStream.rangeClosed(1, 3)
@@ -68,9 +69,16 @@ class NeighborsIT {
     }
 
     @Test
-    @ExpectedErrors("no leadership transfer state")
     void shouldSpreadGroupsWhenLeadershipIsTransferred() {
         start();
+        moveLeadersToFirstMember();
+
+        members.get(0).transferLeadership().join();
+
+        assertSpreadOverOthers(12);
+    }
+
+    private void moveLeadersToFirstMember() {
         for (long group : GROUPS) {
             eventually().ignoreExceptions().until(() -> {
                 leader(group).transferLeadership(endpoints.get(0)).join();
@@ -78,13 +86,48 @@ class NeighborsIT {
             });
         }
         eventually().until(this::isCaughtUp);
+    }
 
-        members.get(0).transferLeadership().join();
-
+    private void assertSpreadOverOthers(int minGroups) {
         Map<RaftEndpoint, Long> led = GROUPS.stream()
                 .collect(Collectors.groupingBy(group -> leader(group).getLocalEndpoint(), Collectors.counting()));
         assertThat(led).containsOnlyKeys(endpoints.get(1), endpoints.get(2));
-        assertThat(led.values()).allMatch(count -> count >= 12);
+        assertThat(led.values()).allMatch(count -> count >= minGroups);
+    }
+
+    @Test
+    void shouldSpreadGroupsOfDeadMemberWithoutWaitingForTimeout() {
+        start();
+        moveLeadersToFirstMember();
+
+        members.get(0).close();
+
+        assertSpreadOverOthers(6);
+    }
+
+    @Test
+    void shouldServeOtherGroupsWhileStoredOneIsRead() {
+        start();
+        Semaphore released = new Semaphore(0);
+        ReplicaStorage slow = ReplicaStorage.of((cluster, member, group, codec) -> {
+            released.acquireUninterruptibly();
+            return new SimulatedStore(Runnable::run).open(cluster, member, group, codec);
+        });
+        CompletableFuture<?> added = CompletableFuture.runAsync(() -> add(0, 99, slow));
+        try {
+            eventually().until(released::hasQueuedThreads);
+            add(1, 99, ReplicaStorage.inMemory());
+            add(2, 99, ReplicaStorage.inMemory());
+            members.get(1).replicate(99, "x", Timeouts.LONG).join();
+
+            GROUPS.forEach(
+                    group -> members.get(0).replicate(group, "x", Timeouts.LONG).join());
+            assertThatThrownBy(() -> add(0, 99, ReplicaStorage.inMemory())).hasMessageContaining("already adding it");
+        } finally {
+            released.release();
+        }
+        added.join();
+        assertThat(members.get(0).query(99, "x", Timeouts.LONG)).succeedsWithin(Timeouts.LONG);
     }
 
     @ParameterizedTest
@@ -114,19 +157,22 @@ class NeighborsIT {
 
     private void addGroups() {
         for (int i = 0; i < 3; i++) {
-            MemberEndpoint local = endpoints.get(i);
             for (long group : GROUPS) {
-                members.get(i)
-                        .add(
-                                group,
-                                ReplicaStorage.inMemory(),
-                                raft -> raft.setConfig(CONFIG)
-                                        .setLocalEndpoint(local)
-                                        .setInitialGroupMembers(List.copyOf(endpoints))
-                                        .setStateMachine(new NoOpStateMachine()))
-                        .join();
+                add(i, group, ReplicaStorage.inMemory());
             }
         }
+    }
+
+    private void add(int member, long group, ReplicaStorage storage) {
+        members.get(member)
+                .add(
+                        group,
+                        storage,
+                        raft -> raft.setConfig(CONFIG)
+                                .setLocalEndpoint(endpoints.get(member))
+                                .setInitialGroupMembers(List.copyOf(endpoints))
+                                .setStateMachine(new NoOpStateMachine()))
+                .join();
     }
 
     /** Blocks the node's thread in a stage of one of its futures, as an application can. */

@@ -11,6 +11,7 @@ import dev.rafthttp.microraft.fixture.NoOpStateMachine;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Seed;
+import dev.rafthttp.testkit.TcpProxy;
 import io.microraft.MembershipChangeMode;
 import io.microraft.RaftConfig;
 import io.microraft.RaftEndpoint;
@@ -22,6 +23,7 @@ import io.microraft.model.persistence.RaftTermPersistentState;
 import io.microraft.persistence.RestoredRaftState;
 import io.microraft.report.RaftNodeReport;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,18 +37,22 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Cuts the power of three members under load, and checks that a quorum of their files holds every acknowledged write and
  * every elected leader's votes. The disks stall one after another, so that a member can run ahead of its disk.
  */
-@ExpectedErrors({"cannot write the store", "terminating after a fatal failure", "no leadership transfer state"})
+@ExpectedErrors({"cannot write the store", "terminating after a fatal failure"})
 class PowerFailureIT {
     private static final int ROUNDS = Integer.getInteger("power.rounds", 4);
     private static final RaftConfig CONFIG = RaftConfig.newBuilder()
@@ -58,8 +64,10 @@ class PowerFailureIT {
 
     private final long seed = Seed.or(1);
     private final Random random = new Random(seed);
-    private final List<MemberEndpoint> endpoints = LongStream.rangeClosed(1, 3)
-            .mapToObj(id -> MemberEndpoint.of(id, FreeUrls.next().toString()))
+    private final List<URI> addresses = Stream.generate(FreeUrls::next).limit(3).toList();
+    private final List<TcpProxy> links = addresses.stream().map(TcpProxy::new).toList();
+    private final List<MemberEndpoint> endpoints = IntStream.range(0, 3)
+            .mapToObj(i -> MemberEndpoint.of(i + 1, links.get(i).url().toString()))
             .toList();
     private final List<Member> members = new CopyOnWriteArrayList<>();
     private final Map<Position, String> acknowledged = new ConcurrentHashMap<>();
@@ -77,7 +85,12 @@ class PowerFailureIT {
     private record Election(long group, int term, RaftEndpoint leader) {}
 
     @AfterEach
-    void stop() throws IOException {
+    void close() throws IOException {
+        stop();
+        links.forEach(TcpProxy::close);
+    }
+
+    private void stop() throws IOException {
         busyGroups = 0;
         members.forEach(member -> member.disk.powerOff());
         for (Member member : members) {
@@ -87,8 +100,13 @@ class PowerFailureIT {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 32})
-    void shouldKeepAcknowledgedWritesAndVotesWhenPowerFails(int groups) throws IOException {
+    @CsvSource({"1, 0", "32, 0", "1, 5", "32, 5"})
+    void shouldKeepAcknowledgedWritesAndVotesWhenPowerFails(int groups, int delayMillis) throws IOException {
+        // Over a delayed link, several appends are in flight at once.
+        links.forEach(link -> link.filter(bytes -> {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(delayMillis));
+            return true;
+        }));
         for (int round = 0; round < ROUNDS; round++) {
             start(groups, 3);
             // A single busy group blocks in flush, and many hold their messages.
@@ -153,8 +171,9 @@ class PowerFailureIT {
             Path path = directory.resolve(local.toString());
             SimulatedDisk disk = new SimulatedDisk(path, new Random(random.nextLong()));
             MemberStore store = Models.open(path, local.id(), disk);
-            MicroRaftGroups host =
-                    MicroRaftGroups.builder(Models.CLUSTER, local, endpoints).build(OperationCodec.strings());
+            MicroRaftGroups host = MicroRaftGroups.builder(Models.CLUSTER, local, endpoints)
+                    .listen("127.0.0.1", addresses.get(endpoints.indexOf(local)).getPort())
+                    .build(OperationCodec.strings());
             members.add(new Member(disk, store, host));
             host.start();
             for (long group = 1; group <= groups; group++) {
