@@ -188,17 +188,41 @@ class DivergenceTest extends Simulation {
         assertStopsAndContinuesOnceCorrected(odd, "begin its term with entry 2");
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(strings = {"persistLogEntries", "flush", "truncateLogEntriesUntil"})
     @ExpectedErrors({STOPS, TASK_FAILS})
-    void shouldStopWithCauseWhenStoreThrowsError() {
+    void shouldStopWithCauseWhenStoreThrowsError(String method) {
+        snapshotEvery(10);
         Member leader = cluster.start();
         Member odd = cluster.followers().get(0);
+        leader.writeAll("before", 15);
+        failStore(odd, method);
+
+        leader.writeAll("w", 10);
+
+        assertStopsAndContinuesOnceCorrected(odd, "write to its store after entry");
+    }
+
+    private void failStore(Member member, String failingMethod) {
         fault = new UnsatisfiedLinkError("thrown by the test");
-        odd.store.failure = fault;
+        member.store.afterWrite = method -> {
+            if (method.equals(failingMethod)) {
+                Undeclared.raise(fault);
+            }
+        };
+    }
 
-        leader.writeAll("w", 1);
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @ExpectedErrors({STOPS, "could not be replicated"})
+    void shouldNotCallRetrySafeWhenStoreFailsAfterItHasWrittenEntry(boolean isForwarded) {
+        Member leader = cluster.start();
+        failStore(leader, "persistLogEntries");
 
-        assertStopsAndContinuesOnceCorrected(odd, "write to its store after entry 2");
+        CompletableFuture<?> write = (isForwarded ? cluster.followers().get(0) : leader).write("x");
+
+        assertThat(failureOf(write)).isInstanceOf(IndeterminateStateException.class);
+        assertThat(cluster.sent(MessageType.MsgProp)).hasSizeLessThan(2);
     }
 
     @Test

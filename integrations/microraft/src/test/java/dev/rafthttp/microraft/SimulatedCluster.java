@@ -299,7 +299,7 @@ final class SimulatedCluster implements AutoCloseable {
         void killSilently() {
             isKilled = true;
             store.crash(random);
-            store.failure = null;
+            store.afterWrite = method -> {};
             isBlocked = false;
             inline(member::close);
         }

@@ -44,8 +44,8 @@ final class SimulatedStore implements SharedStore<OperationCodec> {
     boolean isContended;
     int syncs;
 
-    /** Thrown by the next flush. */
-    Throwable failure;
+    /** Called with the name of a write, once that has taken effect. It may throw. */
+    Consumer<String> afterWrite = method -> {};
 
     SimulatedStore(Consumer<Runnable> syncLater) {
         this.syncLater = syncLater;
@@ -106,15 +106,13 @@ final class SimulatedStore implements SharedStore<OperationCodec> {
 
         @Override
         public void flush() {
-            if (failure != null) {
-                Undeclared.raise(failure);
-            }
             if (equals(current) && !unsynced.isEmpty()) {
                 syncs++;
                 while (!unsynced.isEmpty()) {
                     unsynced.remove().run();
                 }
                 sync.complete(null);
+                afterWrite.accept("flush");
             }
         }
 
@@ -152,6 +150,7 @@ final class SimulatedStore implements SharedStore<OperationCodec> {
             appended.stream()
                     .map(SimulatedStore::copy)
                     .forEach(entry -> write(() -> entries.put(entry.getIndex(), entry)));
+            afterWrite.accept("persistLogEntries");
         }
 
         @Override
@@ -181,6 +180,7 @@ final class SimulatedStore implements SharedStore<OperationCodec> {
         @Override
         public void truncateLogEntriesUntil(long index) {
             write(() -> entries.headMap(snapshotIndex(), true).clear());
+            afterWrite.accept("truncateLogEntriesUntil");
         }
 
         @Override

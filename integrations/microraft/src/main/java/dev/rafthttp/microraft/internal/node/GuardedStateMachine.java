@@ -89,7 +89,7 @@ final class GuardedStateMachine implements StateMachine, RaftNodeLifecycleAware,
         void run() throws IOException;
     }
 
-    /** Throws after any failure, also an earlier one, so that MicroRaft neither stores nor acknowledges a snapshot. */
+    /** Throws after any failure, also an earlier one, so that MicroRaft does not continue as if the step had worked. */
     private void stopOnFailure(String action, Step step) {
         try {
             if (loop.failure() == null) {
@@ -98,10 +98,7 @@ final class GuardedStateMachine implements StateMachine, RaftNodeLifecycleAware,
         } catch (Throwable e) {
             loop.fail(action, e, false);
         }
-        NodeFailure failure = loop.failure();
-        if (failure != null) {
-            throw failure.toException();
-        }
+        loop.throwIfFailed();
     }
 
     @Override
@@ -118,8 +115,8 @@ final class GuardedStateMachine implements StateMachine, RaftNodeLifecycleAware,
 
     @Override
     public void onInternalCommit(long index) {
-        if (loop.failure() == null && application instanceof InternalCommitAware aware) {
-            aware.onInternalCommit(index);
+        if (application instanceof InternalCommitAware aware) {
+            stopOnFailure("apply entry " + index, () -> aware.onInternalCommit(index));
         }
     }
 

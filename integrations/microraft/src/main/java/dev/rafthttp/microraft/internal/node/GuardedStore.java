@@ -92,10 +92,15 @@ final class GuardedStore implements RaftStore, RaftNodeLifecycleAware {
         guard(() -> store.truncateLogEntriesFrom(index));
     }
 
-    /** MicroRaft logs a failure and continues, which is safe because a snapshot covers these entries. */
+    /** MicroRaft logs an exception and continues, which is safe because a snapshot covers these entries. */
     @Override
     public void truncateLogEntriesUntil(long index) throws IOException {
-        store.truncateLogEntriesUntil(index);
+        try {
+            store.truncateLogEntriesUntil(index);
+        } catch (Error e) {
+            onFailure(e);
+            throw e;
+        }
     }
 
     @Override

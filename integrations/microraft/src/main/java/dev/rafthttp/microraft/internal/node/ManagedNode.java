@@ -136,10 +136,7 @@ public final class ManagedNode {
             barrier.start();
         }
         CompletableFuture<RaftNode> started = raft.start().thenApply(done -> {
-            NodeFailure failure = loop.failure();
-            if (failure != null) {
-                throw failure.toException();
-            }
+            loop.throwIfFailed();
             return checked;
         });
         if (isStopping) {

@@ -110,6 +110,14 @@ final class NodeLoop implements RaftNodeExecutor, RaftNodeLifecycleAware {
         FatalErrors.report(cause);
     }
 
+    /** Leaves the current task if the node has failed. */
+    void throwIfFailed() {
+        NodeFailure failed = failure;
+        if (failed != null) {
+            throw failed.toException();
+        }
+    }
+
     /** Runs a task after those that are already queued, unless the node stops first. Thread-safe. */
     void post(Runnable task) {
         post(task, () -> {});

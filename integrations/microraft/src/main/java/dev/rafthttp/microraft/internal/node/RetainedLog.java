@@ -30,6 +30,9 @@ final class RetainedLog {
     private long snapshotBytes;
     private boolean isSnapshotQueued;
 
+    /** The index of the last snapshot whose chunks were released, or -1. */
+    private long releasedIndex = -1;
+
     /** @param offset the total size of this entry and the earlier ones, from an arbitrary start */
     private record Slot(BaseLogEntry entry, long offset) {}
 
@@ -57,6 +60,13 @@ final class RetainedLog {
 
     /** Adopts the changes to MicroRaft's log. Must be called before the getters, and before a snapshot is taken. */
     void sync() {
+        if (releasedIndex == log.snapshotIndex()) {
+            // MicroRaft only logs an Error within its own code. A follower must not receive the emptied snapshot.
+            loop.fail(
+                    "take a snapshot at entry " + loop.state().lastApplied(),
+                    new IllegalStateException("MicroRaft has abandoned it"),
+                    false);
+        }
         if (termAt(log.snapshotIndex()) != log.snapshotEntry().getTerm()) {
             restartAtSnapshot();
         }
@@ -125,6 +135,7 @@ final class RetainedLog {
 
     /** Frees the snapshot that is about to be replaced, so that the heap need not hold both. */
     void releaseSnapshot() {
+        releasedIndex = log.snapshotIndex();
         Models.chunksOf(log.snapshotEntry()).clear();
     }
 
