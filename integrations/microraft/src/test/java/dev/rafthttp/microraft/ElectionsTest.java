@@ -50,6 +50,20 @@ class ElectionsTest extends Simulation {
     }
 
     @Test
+    void shouldReplaceSuccessorThatDiesBeforeItsFirstHeartbeat() {
+        cluster = new SimulatedCluster(5);
+        Member leader = cluster.start();
+        Member successor = cluster.followers().get(0);
+        cluster.losing = message -> message.getFrom() == successor.id && message.getType() == MessageType.MsgHeartbeat;
+        leader.node().transferLeadership(successor.endpoint);
+        cluster.runUntil(successor::leads);
+
+        successor.kill();
+
+        assertThat(cluster.runUntil(() -> cluster.members().stream().anyMatch(Member::leads))).isLessThan(Duration.ofMillis(100));
+    }
+
+    @Test
     void shouldChooseDifferentSuccessorsInDifferentTerms() {
         Member first = cluster.start();
         Set<Long> successors = new HashSet<>();

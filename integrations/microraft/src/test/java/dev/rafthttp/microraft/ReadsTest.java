@@ -110,6 +110,21 @@ class ReadsTest extends Simulation {
     }
 
     @Test
+    void shouldNotWaitBehindRefusedWrites() {
+        setRoundTripMillis(10);
+        cluster.config = RaftConfig.newBuilder().setMaxPendingLogEntryCount(10).build();
+        cluster.options = builder -> builder.options().heapBytes = 8 << 20;
+        Member leader = cluster.start();
+        IntStream.range(0, 3000).forEach(i -> leader.write("w"));
+        cluster.runFor(Duration.ofMillis(1));
+
+        CompletableFuture<?> read = leader.read();
+
+        assertThat(cluster.runUntil(read::isDone)).isLessThan(Duration.ofMillis(20));
+        assertThat(read).isCompleted();
+    }
+
+    @Test
     void shouldIgnoreReplyToEarlierProcess() {
         Member leader = cluster.start();
         Member follower = cluster.followers().get(0);

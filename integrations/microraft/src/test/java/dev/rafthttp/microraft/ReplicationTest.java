@@ -154,6 +154,38 @@ class ReplicationTest extends Simulation {
     }
 
     @Test
+    void shouldContinueAtOnceWhenAppendsArriveAfterTheyWereGivenUp() {
+        Member leader = cluster.start();
+        Member slow = cluster.followers().get(0);
+        cluster.delayMicros = message -> message.getTo() == slow.id && message.getType() == MessageType.MsgApp ? 10_000 : 100;
+
+        for (int i = 0; i < 60; i++) {
+            leader.write("w" + i);
+            cluster.runFor(Duration.ofMillis(1));
+            if (i == 40) {
+                leader.reportUnreachable(slow);
+            }
+        }
+
+        assertThat(cluster.runUntil(() -> slow.state.words.size() == 60)).isLessThan(Duration.ofMillis(100));
+    }
+
+    @Test
+    void shouldContinueSnapshotAtOnceAfterReport() {
+        snapshotEvery(50);
+        Member leader = cluster.start();
+        long id = cluster.followers().get(0).id;
+        cluster.member(id).kill();
+        leader.writeAll("w", 120);
+        Member returning = cluster.start(id);
+        cluster.runUntil(() -> cluster.sent(MessageType.MsgSnap).size() > 10);
+
+        leader.reportUnreachable(returning);
+
+        assertThat(cluster.runUntil(() -> returning.state.words.size() == 120)).isLessThan(Duration.ofMillis(500));
+    }
+
+    @Test
     void shouldSendDeadFollowerOnlyProbes() {
         snapshotEvery(10);
         Member leader = cluster.start();

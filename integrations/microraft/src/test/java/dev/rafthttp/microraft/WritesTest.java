@@ -39,6 +39,16 @@ class WritesTest extends Simulation {
     }
 
     @Test
+    void shouldPauseOnlyBrieflyWhenMessageToIdleLeaderWasLost() {
+        start();
+        cluster.runFor(Duration.ofMillis(100));
+
+        follower.reportUnreachable(leader);
+
+        assertThat(cluster.runUntil(follower.write("x")::isDone)).isBetween(Duration.ofMillis(100), Duration.ofMillis(110));
+    }
+
+    @Test
     void shouldWaitForLeader() {
         CompletableFuture<?> write = cluster.start(1).write("x");
         cluster.runFor(Duration.ofSeconds(2));

@@ -123,12 +123,12 @@ final class Elections {
     }
 
     void onDown(Predicate<RaftEndpoint> replicas) {
-        RaftEndpoint vote = state.votedEndpoint();
-        boolean isLeader = leader.isAmong(replicas) && leader.confirmsLeaseReads();
-        if (!isLeader && !(state.leader() == null && vote != null && replicas.test(vote))) {
+        // A candidate that has this node's vote may have won, and died before its first heartbeat.
+        RaftEndpoint expected = state.leader() == null ? state.votedEndpoint() : state.leader();
+        if (expected == null || !replicas.test(expected) || !leader.confirmsLeaseReads()) {
             return;
         }
-        isLeaderDown |= isLeader;
+        isLeaderDown = true;
         long turn = state.remoteVotingMembers().stream()
                 .filter(voter -> !replicas.test(voter) && precedes(voter))
                 .count();

@@ -44,6 +44,10 @@ public final class ManagedNode {
     private final NodeHost host;
     private final NodeLoop loop;
     private final HeapBudget.Part budget;
+
+    /** Separate, so that pending writes do not keep reads out. It only limits them, and so is never started. */
+    private final HeapBudget.Part readBudget;
+
     private final Inbox inbox;
     private final NodeParts parts;
     private final RaftNodeImpl raft;
@@ -90,6 +94,7 @@ public final class ManagedNode {
         Hooks hooks = new Hooks();
         loop = new NodeLoop(application.get(RaftNodeExecutor.class).orElse(executor), shared.timers(), hooks);
         budget = shared.budget().new Part();
+        readBudget = shared.budget().new Part();
         inbox = new Inbox(loop, budget);
         barrier = storage instanceof SharedStore.Log log ? new SyncBarrier(log, hooks) : null;
         Codec storeCodec = barrier == null ? shared.codec() : null;
@@ -193,13 +198,13 @@ public final class ManagedNode {
         } catch (IllegalArgumentException invalid) {
             return CompletableFuture.failedFuture(invalid);
         }
-        return call(payload, payload.size(), timeout, parts.writes::add);
+        return call(payload, budget, payload.size(), timeout, parts.writes::add);
     }
 
     /** See {@code MicroRaftMember.query}. */
     public <T> CompletableFuture<Ordered<T>> query(Object operation, Duration timeout) {
         checkCall(operation, timeout);
-        return call(operation, Payload.FRAMING_BYTES, timeout, parts.reads::add);
+        return call(operation, readBudget, Payload.FRAMING_BYTES, timeout, parts.reads::add);
     }
 
     private static void checkCall(Object operation, Duration timeout) {
@@ -209,11 +214,11 @@ public final class ManagedNode {
         }
     }
 
-    private <T> CompletableFuture<Ordered<T>> call(Object operation, long bytes, Duration timeout, Consumer<Call> add) {
+    private <T> CompletableFuture<Ordered<T>> call(Object operation, HeapBudget.Part part, long bytes, Duration timeout, Consumer<Call> add) {
         if (!isStarted) {
             return refuse(name() + " has not been started");
         }
-        HeapBudget.Reservation reservation = budget.tryReserve(bytes + 2 * Payload.FRAMING_BYTES);
+        HeapBudget.Reservation reservation = part.tryReserve(bytes + 2 * Payload.FRAMING_BYTES);
         if (reservation == null) {
             return refuse(name() + " has too many pending requests for its share of the heap");
         }

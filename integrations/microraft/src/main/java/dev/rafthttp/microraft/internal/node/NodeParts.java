@@ -54,13 +54,13 @@ final class NodeParts {
         log = new RetainedLog(loop, budget);
         replication = new Replication(loop, host, log, budget, outbox);
         rounds = new ReadRounds(loop, replication, log);
-        leader = new KnownLeader(loop.state());
+        leader = new KnownLeader(loop);
         elections = new Elections(loop, leader, random, outbox);
         transfer = new LeadershipTransfer(loop, host, replication, outbox);
         catchUp = new CatchUp(loop);
-        Forwarding forwarding = new Forwarding(loop, leader, replication, host);
-        writes = new Writes(loop, forwarding, operations, log, budget);
-        reads = new Reads(loop, forwarding, rounds, stateMachine);
+        // Each has its own, so that refused writes do not make the reads wait.
+        writes = new Writes(loop, new Forwarding(loop, leader, replication, host), operations, log, budget);
+        reads = new Reads(loop, new Forwarding(loop, leader, replication, host), rounds, stateMachine);
     }
 
     /** Any step may apply entries or write to the store, and so stop the node or change its role. */
@@ -171,6 +171,12 @@ final class NodeParts {
         }
         if (snapshot.getTerm() >= loop.state().term()) {
             catchUp.beforeMessage(snapshot);
+            SnapshotChunkCollector collector = loop.state().snapshotChunkCollector();
+            if (collector != null && snapshot.getSnapshotChunk() == null) {
+                // A repeated offer means that a request or a chunk was lost. Changing the sources makes MicroRaft
+                // forget that request, and repeat it now.
+                collector.updateSnapshottedMembers(List.of(loop.state().localEndpoint()));
+            }
         }
         new InstallSnapshotRequestHandler(loop.raft(), Models.fromSenderOnly(snapshot)).run();
     }
@@ -183,6 +189,7 @@ final class NodeParts {
 
     void onDown(Predicate<RaftEndpoint> replicas) {
         onUnreachable(replicas);
+        leader.onDown(replicas);
         if (!usesLeaderLease) {
             elections.onDown(replicas);
         }

@@ -363,7 +363,7 @@ final class Progress {
                 restart(State.REPLICATE);
             }
         } else if (flowControlNumber == number) {
-            onProbeAccepted(hasAdvanced);
+            onProbeAccepted();
         }
     }
 
@@ -383,12 +383,12 @@ final class Progress {
         }
     }
 
-    private void onProbeAccepted(boolean hasAdvanced) {
+    private void onProbeAccepted() {
         boolean isComplete = state == State.RECOVER ? match >= sent : !hasSentAny;
         isResponsive = true;
         if (isComplete || match == log.lastIndex()) {
             enter(State.REPLICATE);
-        } else if (state == State.PROBE || hasAdvanced) {
+        } else if (state == State.PROBE || match > inFlight.element().previous) {
             enter(State.RECOVER);
         } else {
             // The follower's log is full, so only the timer repeats the append.
