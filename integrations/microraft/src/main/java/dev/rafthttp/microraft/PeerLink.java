@@ -16,7 +16,10 @@ public interface PeerLink extends AutoCloseable {
     /** Starts sending and receiving. Called once. */
     void start();
 
-    /** Sends a message to the member in its {@code to} field, or drops it. Must not block. */
+    /**
+     * Sends a message to the member in its {@code to} field, or drops it. Must not block, and must never deliver a
+     * message twice, because a forwarded write would then be applied twice.
+     */
     void send(Message message);
 
     /** Returns whether this process can send and receive at all. True by default. */

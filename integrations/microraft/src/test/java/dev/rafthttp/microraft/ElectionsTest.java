@@ -60,7 +60,8 @@ class ElectionsTest extends Simulation {
 
         successor.kill();
 
-        assertThat(cluster.runUntil(() -> cluster.members().stream().anyMatch(Member::leads))).isLessThan(Duration.ofMillis(100));
+        assertThat(cluster.runUntil(() -> cluster.members().stream().anyMatch(Member::leads)))
+                .isLessThan(Duration.ofMillis(100));
     }
 
     @Test

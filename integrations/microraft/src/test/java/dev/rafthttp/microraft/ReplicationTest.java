@@ -157,7 +157,8 @@ class ReplicationTest extends Simulation {
     void shouldContinueAtOnceWhenAppendsArriveAfterTheyWereGivenUp() {
         Member leader = cluster.start();
         Member slow = cluster.followers().get(0);
-        cluster.delayMicros = message -> message.getTo() == slow.id && message.getType() == MessageType.MsgApp ? 10_000 : 100;
+        cluster.delayMicros =
+                message -> message.getTo() == slow.id && message.getType() == MessageType.MsgApp ? 10_000 : 100;
 
         for (int i = 0; i < 60; i++) {
             leader.write("w" + i);

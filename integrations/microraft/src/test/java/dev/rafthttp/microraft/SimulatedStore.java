@@ -5,7 +5,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.log.Log;
 import dev.rafthttp.microraft.internal.SharedStore;
 import dev.rafthttp.microraft.internal.node.Payload;
-import dev.rafthttp.testkit.Undeclared;
 import io.microraft.RaftEndpoint;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.log.LogEntry;

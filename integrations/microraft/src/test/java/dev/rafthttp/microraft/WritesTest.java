@@ -45,7 +45,8 @@ class WritesTest extends Simulation {
 
         follower.reportUnreachable(leader);
 
-        assertThat(cluster.runUntil(follower.write("x")::isDone)).isBetween(Duration.ofMillis(100), Duration.ofMillis(110));
+        assertThat(cluster.runUntil(follower.write("x")::isDone))
+                .isBetween(Duration.ofMillis(100), Duration.ofMillis(110));
     }
 
     @Test

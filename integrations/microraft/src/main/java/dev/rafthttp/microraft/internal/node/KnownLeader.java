@@ -2,6 +2,7 @@ package dev.rafthttp.microraft.internal.node;
 
 import io.microraft.RaftEndpoint;
 import io.microraft.impl.state.RaftState;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 

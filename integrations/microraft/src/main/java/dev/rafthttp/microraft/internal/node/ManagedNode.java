@@ -214,7 +214,8 @@ public final class ManagedNode {
         }
     }
 
-    private <T> CompletableFuture<Ordered<T>> call(Object operation, HeapBudget.Part part, long bytes, Duration timeout, Consumer<Call> add) {
+    private <T> CompletableFuture<Ordered<T>> call(
+            Object operation, HeapBudget.Part part, long bytes, Duration timeout, Consumer<Call> add) {
         if (!isStarted) {
             return refuse(name() + " has not been started");
         }

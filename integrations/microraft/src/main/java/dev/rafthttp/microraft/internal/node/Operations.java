@@ -101,7 +101,8 @@ final class Operations {
         OrderedFuture<T> future = new OrderedFuture<>();
         CompletableFuture<?> unused = future.whenComplete(outcome);
         new ReplicateTask(loop.raft(), payload, future).run();
-        // MicroRaft only logs an Error of the store, which may have written the entry. That must not pass for a refusal.
+        // MicroRaft only logs an Error of the store, which may have written the entry. That must not pass for a
+        // refusal.
         loop.throwIfFailed();
         return loop.state().log().lastLogOrSnapshotIndex() > before;
     }

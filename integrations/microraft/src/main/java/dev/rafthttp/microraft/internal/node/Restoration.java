@@ -21,12 +21,14 @@ final class Restoration {
         if (snapshot != null && !SnapshotEntry.isNonInitial(snapshot)) {
             snapshot = null;
         }
+        long snapshotIndex = snapshot == null ? 0 : snapshot.getIndex();
         return new RestoredRaftState(
                 snapshot != null ? roleOf(state, snapshot) : state.getLocalEndpointPersistentState(),
                 state.getInitialGroupMembers(),
                 state.getTermPersistentState(),
                 snapshot != null ? encode(snapshot, codec) : null,
                 state.getLogEntries().stream()
+                        .filter(entry -> entry.getIndex() > snapshotIndex)
                         .map(entry -> encode(entry, codec))
                         .toList());
     }
