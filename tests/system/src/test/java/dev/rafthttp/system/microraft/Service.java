@@ -146,6 +146,7 @@ final class Service implements AutoCloseable {
         groups.forEach(group -> states.put(group, new Words(isUpgraded)));
         if (groups.equals(List.of(0L))) {
             MicroRaftMember single = MicroRaftMember.builder(cluster, local, founders)
+                    .currentUrls(endpoints.values())
                     .transport(transport)
                     .raft(raft -> raft.setConfig(config))
                     .build(Objects.requireNonNull(states.get(0L)), OperationCodec.strings(), store.storage());
@@ -174,6 +175,12 @@ final class Service implements AutoCloseable {
 
     void stop(long id) throws IOException {
         Objects.requireNonNull(members.remove(id)).close();
+    }
+
+    void stopAll() throws IOException {
+        for (long id : List.copyOf(members.keySet())) {
+            stop(id);
+        }
     }
 
     /** One step of a rolling restart. */
@@ -304,9 +311,7 @@ final class Service implements AutoCloseable {
     @Override
     public void close() throws IOException {
         isLoaded = false;
-        for (long id : List.copyOf(members.keySet())) {
-            stop(id);
-        }
+        stopAll();
     }
 
     static final class Words implements StateMachine {

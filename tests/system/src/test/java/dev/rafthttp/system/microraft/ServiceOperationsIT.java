@@ -3,9 +3,13 @@ package dev.rafthttp.system.microraft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.microraft.MemberEndpoint;
 import dev.rafthttp.microraft.store.MemberStore;
+import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.tls.PeerTls;
+import io.microraft.RaftNodeStatus;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -49,6 +53,107 @@ class ServiceOperationsIT {
         service.write("new");
 
         service.assertEqualReplicas();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 4})
+    @ExpectedErrors({"unknown operation", "terminating after a fatal failure"})
+    void shouldContinueWhenMemberIsUpgradedAfterNewKindOfOperation(int groups) throws IOException {
+        Service service = found(groups, NO_SNAPSHOTS);
+        service.isUpgraded = true;
+        service.restart(founders.get(0));
+        service.restart(founders.get(1));
+        service.member(3).transferLeadership();
+
+        service.write("new");
+        Service.eventually()
+                .until(() -> service.member(3).nodes().values().stream()
+                        .allMatch(node -> node.getStatus() == RaftNodeStatus.TERMINATED));
+        service.stop(3);
+        service.start(3);
+
+        service.assertEqualReplicas();
+    }
+
+    /** Members 4 and 5 have joined later. In the end, they are a quorum only if they find each other. */
+    @ParameterizedTest
+    @CsvSource({"0, true", "0, false", "4, true", "4, false"})
+    void shouldKeepQuorumOfLaterMembersWhenAllHaveMoved(int groups, boolean isAtOnce) throws IOException {
+        Service service = found(groups, 100);
+        for (long replaced : List.of(2L, 3L)) {
+            service.stop(replaced);
+            service.remove(replaced);
+            service.add(anywhere(replaced + 2));
+        }
+        List<MemberEndpoint> moved = List.of(anywhere(1), anywhere(4), anywhere(5));
+
+        if (isAtOnce) {
+            service.stopAll();
+            moved.forEach(service::announce);
+            for (MemberEndpoint member : moved) {
+                service.start(member);
+            }
+        } else {
+            for (MemberEndpoint member : moved) {
+                service.announce(member);
+                service.restart(member);
+            }
+        }
+        service.awaitWrites(20);
+        service.stopAll();
+        service.start(4);
+        service.start(5);
+
+        service.assertEqualReplicas();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, true", "0, false", "4, true", "4, false"})
+    void shouldChangeToHttps(int groups, boolean isAtOnce) throws IOException {
+        Service service = found(groups, 100);
+        service.stop(3);
+        service.remove(3);
+        service.add(anywhere(4));
+        List<MemberEndpoint> plain = List.copyOf(service.endpoints.values());
+        List<MemberEndpoint> secure = plain.stream()
+                .map(member -> MemberEndpoint.of(id(member), httpsUrl(member)))
+                .toList();
+        PeerTls tls = new TestCa("CA").mutual(directory, "member", "127.0.0.1");
+
+        if (isAtOnce) {
+            service.stopAll();
+        } else {
+            service.transport = options ->
+                    options.dialTls(PeerTls.trustOnly(tls.trustedCaFile().orElseThrow()));
+            for (MemberEndpoint member : plain) {
+                service.endpoints.put(
+                        id(member),
+                        MemberEndpoint.of(id(member), member.urls().get(0).toString(), httpsUrl(member)));
+            }
+            for (MemberEndpoint member : plain) {
+                service.restart(member);
+            }
+            service.transport = options ->
+                    options.tls(tls.toBuilder().allowUnauthenticatedClients().build());
+            for (MemberEndpoint member : secure) {
+                service.restart(member);
+            }
+        }
+        service.transport = options -> options.tls(tls);
+        secure.forEach(member -> service.endpoints.put(id(member), member));
+        for (MemberEndpoint member : secure) {
+            if (isAtOnce) {
+                service.start(member);
+            } else {
+                service.restart(member);
+            }
+        }
+
+        service.assertEqualReplicas();
+    }
+
+    private static String httpsUrl(MemberEndpoint member) {
+        return member.urls().get(0).toString().replace("http:", "https:");
     }
 
     /** Without snapshots, the log has the removal of member 3, which returns. With them, one is always near. */
