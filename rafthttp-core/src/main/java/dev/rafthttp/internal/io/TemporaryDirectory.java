@@ -44,7 +44,7 @@ public final class TemporaryDirectory implements AutoCloseable {
         this.lock = lock;
     }
 
-    /** @param purpose the start of the directory's name, such as {@code rafthttp-uploads} */
+    /** Creates a directory whose name begins with its purpose, such as {@code rafthttp-uploads}. */
     public static TemporaryDirectory create(String purpose) throws IOException {
         return create(Path.of(System.getProperty("java.io.tmpdir")), purpose);
     }
