@@ -34,7 +34,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Lets the example node catch up from hundreds of chunks, which two members send while the leader changes. */
+/** Lets the example node catch up from hundreds of chunks, which one leader after another sends. */
 @Tag("browser")
 class ChunkedSnapshotIT extends SidecarFixture {
     private static final MemberId C = MemberId.parse("c");
@@ -133,7 +133,7 @@ class ChunkedSnapshotIT extends SidecarFixture {
                 browser.open(apis.get(end).resolve("/"), 1280, ColorScheme.LIGHT);
                 assertThat(page.locator("#headline")).hasText(CATCHING_UP);
                 assertThat(page.locator("#snapshots li")).hasText(new Pattern[] {
-                    Pattern.compile("^(To c|From anna and bert)[\\d.]+ [KM]iB, [\\d.]+ KiB/s")
+                    Pattern.compile("^(To c|From anna|From bert)[\\d.]+ [KM]iB, [\\d.]+ KiB/s")
                 });
                 browser.screenshot("snapshot-chunks-at-" + (end.equals(C) ? "receiver" : "leader"));
             }
@@ -141,7 +141,7 @@ class ChunkedSnapshotIT extends SidecarFixture {
             await().during(Duration.ofSeconds(11))
                     .atMost(Duration.ofSeconds(45))
                     .untilAsserted(() -> {
-                        for (MemberId member : MEMBERS) {
+                        for (MemberId member : List.of(leader().id(), C)) {
                             assertThat(problemsOf(member)).containsExactly(CATCHING_UP);
                         }
                     });
