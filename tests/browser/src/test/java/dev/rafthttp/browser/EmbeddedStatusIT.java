@@ -147,9 +147,7 @@ class EmbeddedStatusIT {
             put("small", 500, 1);
         }
         Member leader = leader();
-        await().atMost(Chromium.TIMEOUT)
-                .until(() -> snapshotsAt(leader).stream()
-                        .anyMatch(each -> each.get("failures").getAsInt() >= 2));
+        await().atMost(Chromium.TIMEOUT).until(() -> leader.problems().contains("unreachable"));
 
         Member returned = start(endpoints, id, MemberStore.open(dataOf(id), CLUSTER, id));
         List<List<String>> samples = new ArrayList<>();
