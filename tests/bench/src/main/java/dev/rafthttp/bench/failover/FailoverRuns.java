@@ -43,7 +43,7 @@ public record FailoverRuns(
         Command.find("etcd");
     }
 
-    /** @param progress receives one line per round */
+    /** Runs all rounds, and prints a line for each to {@code progress}. */
     public Table measure(Host host, PrintWriter progress) throws IOException, InterruptedException {
         Table table = new Table();
         SplittableRandom random = new SplittableRandom(1);

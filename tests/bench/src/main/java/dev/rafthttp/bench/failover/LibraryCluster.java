@@ -121,7 +121,7 @@ final class LibraryCluster implements Cluster {
         Map<Integer, List<Integer>> groupsByLeader =
                 commits.keySet().stream().collect(Collectors.groupingBy(group -> commitOf(group).member));
         var busiest = Collections.max(
-                groupsByLeader.entrySet(), Map.Entry.comparingByValue(Comparator.comparing(List::size)));
+                groupsByLeader.entrySet(), Map.Entry.comparingByValue(Comparator.comparingInt(List::size)));
         int victim = busiest.getKey();
         List<Integer> orphans = busiest.getValue();
         List<ChildProcess> processes = List.of(members.get(victim).process);

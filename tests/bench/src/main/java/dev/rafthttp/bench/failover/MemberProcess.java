@@ -27,7 +27,11 @@ public final class MemberProcess {
 
     private MemberProcess() {}
 
-    /** @param args the member's class name, and then the components of its {@link LibraryMember.Setup}, ports last */
+    /**
+     * Runs the member until standard input is closed.
+     *
+     * @param args the member's class name, and then the components of its {@link LibraryMember.Setup}, ports last
+     */
     public static void main(String[] args) {
         try {
             List<Integer> ports = Stream.of(args).skip(6).map(Integer::valueOf).toList();
@@ -42,9 +46,10 @@ public final class MemberProcess {
             run(LibraryMember.start(args[0], setup), groups);
         } catch (IOException | ReflectiveOperationException | RuntimeException e) {
             e.printStackTrace();
+            System.exit(1);
         }
         // Exit explicitly because the library's threads are running.
-        System.exit(1);
+        System.exit(0);
     }
 
     private static void run(LibraryMember member, int groups) throws IOException {

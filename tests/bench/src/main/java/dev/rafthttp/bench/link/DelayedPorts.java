@@ -27,6 +27,7 @@ public final class DelayedPorts implements AutoCloseable {
     private volatile long oneWayNanos;
 
     /** Bytes on their way. None means the end of the stream. */
+    @SuppressWarnings("ArrayRecordComponent") // Segments are never compared.
     private record Segment(long arrivalNanos, byte[] bytes) {}
 
     public DelayedPorts(int members, boolean hasProxies) {
