@@ -490,13 +490,14 @@ final class ObservedGroup {
 
     /** Returns whether the local member has just returned, and campaigns only because no leader has addressed it yet. */
     @GuardedBy("this") private boolean isAwaitingLeader(MemberId self, Links.View links, long now) {
+        MemberId expected = isLeaderConfirmed ? leader : null;
         return election != null
                 && !steppedDown
                 && election.isOnlyPreVoteOf(self)
                 && links.returnedAt().entrySet().stream()
-                        .filter(link -> isLeaderConfirmed
-                                ? link.getKey().equals(leader)
-                                : !link.getKey().equals(self))
+                        .filter(link -> expected == null
+                                ? !link.getKey().equals(self)
+                                : link.getKey().equals(expected))
                         .anyMatch(link -> now - link.getValue() < CONTACT_TIMEOUT);
     }
 

@@ -146,12 +146,14 @@ final class Snapshots {
                 .filter(ObservedSnapshot::hasMovedData)
                 .map(ObservedSnapshot::key)
                 .forEach(key -> newest.merge(List.of(key.to(), key.group()), key.index(), Math::max));
-        all.removeIf(snapshot -> {
+        for (ObservedSnapshot snapshot : List.copyOf(all)) {
             SnapshotId key = snapshot.key();
-            return snapshot.hasOnlyOutageFailures()
-                    && newest.getOrDefault(List.of(key.to(), key.group()), 0L) > key.index()
-                    && latest.remove(key, snapshot);
-        });
+            if (snapshot.hasOnlyOutageFailures()
+                    && newest.getOrDefault(List.of(key.to(), key.group()), 0L) > key.index()) {
+                all.remove(snapshot);
+                latest.remove(key, snapshot);
+            }
+        }
     }
 
     private final class Transfers implements InternalListener {
