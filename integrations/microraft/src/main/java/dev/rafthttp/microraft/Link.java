@@ -23,7 +23,7 @@ interface Link extends AutoCloseable {
         return Optional.empty();
     }
 
-    /** @throws IllegalStateException if the link has no in-process transport */
+    /** Returns the in-process transport, and throws if the link has none. */
     default JettyRaftTransport embedded() {
         throw new IllegalStateException("the member has no in-process transport: it uses a sidecar or a custom link");
     }

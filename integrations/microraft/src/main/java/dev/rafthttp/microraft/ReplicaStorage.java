@@ -53,6 +53,7 @@ public final class ReplicaStorage {
      *
      * @hidden
      */
+    @SuppressWarnings("InvalidBlockTag") // Javadoc accepts the tag on a method.
     public static ReplicaStorage of(SharedStore<OperationCodec> shared) {
         return new ReplicaStorage(null, null, shared);
     }

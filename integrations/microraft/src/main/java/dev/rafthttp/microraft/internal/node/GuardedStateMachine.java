@@ -22,7 +22,7 @@ final class GuardedStateMachine implements StateMachine, RaftNodeLifecycleAware,
     private final Listener listener;
 
     interface Listener {
-        /** @param result a {@link Throwable} if the state machine has rejected the operation */
+        /** Receives an entry's result, which is a {@link Throwable} if the state machine has rejected it. */
         void onApplied(long index, Payload operation, @Nullable Object result);
 
         void beforeSnapshot();
@@ -102,7 +102,8 @@ final class GuardedStateMachine implements StateMachine, RaftNodeLifecycleAware,
     }
 
     @Override
-    public @Nullable Object getNewTermOperation() {
+    @SuppressWarnings("NullAway") // MicroRaft documents and handles null, although its annotation forbids it.
+    public Object getNewTermOperation() {
         try {
             Object operation = application.getNewTermOperation();
             return operation == null ? null : Operations.encode(codec, operation);

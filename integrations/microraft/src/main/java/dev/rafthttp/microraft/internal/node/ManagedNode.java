@@ -66,7 +66,7 @@ public final class ManagedNode {
     /** Remembers a call of {@link #terminate} before the start. A link that starts first may report a removal. */
     private volatile boolean isStopping;
 
-    /** @throws IllegalStateException if this package was not written for the version of MicroRaft */
+    /** Throws an {@link IllegalStateException} if this package was not written for the version of MicroRaft. */
     public static void checkVersion() {
         MicroRaftVersion.check();
     }

@@ -123,7 +123,7 @@ final class Progress {
 
         void sendAppend(RaftEndpoint follower, long previous, List<LogEntry> entries, long number);
 
-        /** @param chunk null to offer the snapshot */
+        /** Sends a chunk of a snapshot, or offers the snapshot if the chunk is null. */
         void sendSnapshot(RaftEndpoint follower, SnapshotEntry snapshot, @Nullable SnapshotChunk chunk, long number);
     }
 
