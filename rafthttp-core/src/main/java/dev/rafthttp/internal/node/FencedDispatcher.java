@@ -177,12 +177,22 @@ public final class FencedDispatcher {
         /** Repeats while the report waits for the node's executor, because further groups may stall. */
         void limitWait() {
             if (!isReported.get() && !closed) {
-                deadline = timer.schedule(this::skipStalledGroups, GROUP_WAIT_NANOS);
+                deadline = timer.schedule(this::onDeadline, GROUP_WAIT_NANOS);
             }
         }
 
-        private void skipStalledGroups() {
-            if (!isReported.get()) {
+        private boolean isPeerBack() {
+            synchronized (FencedDispatcher.this) {
+                return !behind.isEmpty();
+            }
+        }
+
+        private void onDeadline() {
+            // Later messages pause their source, which may be a session with the messages that Raft is waiting for. The
+            // report is only a hint, and is outdated by then.
+            if (waiting.get() > 0 && isPeerBack() && isReported.compareAndSet(false, true)) {
+                lift();
+            } else if (!isReported.get()) {
                 waitsForGroups = false;
                 if (heldByGroups.get() > 0) {
                     queues.dropStalledGroups();

@@ -127,6 +127,23 @@ class FencedDispatcherTest implements Dispatcher.Handler {
     }
 
     @Test
+    void shouldGiveUpReportInsteadOfPausingSourceWhenPeerIsBackAndStageIsSlow() {
+        dispatcher = open(true);
+        var unused = dispatch(0, MsgApp, HELD);
+        settle();
+        reportDown();
+        CompletableFuture<Void> later = dispatch(0, MsgHeartbeat, 1);
+
+        timer.advance(Duration.ofSeconds(1));
+        settle();
+
+        assertThat(later).isCompleted();
+        held.complete(null);
+        settle();
+        assertThat(calls).containsExactly("0", "1");
+    }
+
+    @Test
     void shouldWaitForBusyExecutorWithoutLimit() {
         dispatcher = open(true);
         var unused = dispatch(7, MsgApp, 1);
