@@ -13,7 +13,9 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.Set;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -127,7 +129,7 @@ final class TlsLoader {
             Optional<T> loaded = reader.apply(latest);
             // Skipping new damage could drop a CA that is in use, for example while its file is being written.
             latest.skipped.forEach((block, error) -> {
-                if (latest.errors.isEmpty() && !inUse.skipped.containsKey(block)) {
+                if (latest.errors.isEmpty() && latest.broken.contains(block) && !inUse.skipped.containsKey(block)) {
                     latest.errors.add(error);
                 }
             });
@@ -154,6 +156,9 @@ final class TlsLoader {
         /** Keyed by the skipped text. */
         private final Map<String, TlsValidationError> skipped = new LinkedHashMap<>();
 
+        /** The skipped blocks that are truncated or unparsable, rather than disabled on purpose or merely unusual. */
+        private final Set<String> broken = new HashSet<>();
+
         Optional<Credential> credential(TlsFile certFile, Path certPath, TlsFile keyFile, Path keyPath) {
             List<X509Certificate> chain = certificates(certFile, certPath).orElse(List.of());
             return read(keyFile, keyPath, content -> {
@@ -173,13 +178,16 @@ final class TlsLoader {
                     path,
                     content -> Certificates.read(
                             pem(file, path, content),
-                            (block, problem) ->
-                                    skipped.put(block.text(), new TlsValidationError(file, path, problem))));
+                            (block, problem) -> {
+                                broken.add(block.text());
+                                skipped.put(block.text(), new TlsValidationError(file, path, problem));
+                            }));
         }
 
         private PemFile pem(TlsFile file, Path path, byte[] content) throws InvalidPemException {
             PemFile pem = PemFile.parse(content);
             pem.damage().forEach(each -> skipped.put(each.text(), new TlsValidationError(file, path, each.problem())));
+            pem.blocks().stream().filter(PemFile.Block::isTruncated).forEach(block -> broken.add(block.text()));
             return pem;
         }
 

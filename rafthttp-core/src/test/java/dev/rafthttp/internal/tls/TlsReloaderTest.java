@@ -283,6 +283,17 @@ class TlsReloaderTest {
         assertThat(List.of(trusts(ca), trusts(added))).containsExactly(true, true);
     }
 
+    @Test
+    void shouldStopTrustingCaWhenItsBeginLineIsCommentedOut() throws IOException {
+        TestCa added = new TestCa("added");
+
+        write(files.trustedCaFile().orElseThrow(), "# " + ca.pem() + added.pem());
+        pass();
+
+        assertThat(List.of(trusts(ca), trusts(added))).containsExactly(false, true);
+        assertThat(log.warnings()).anyMatch(warning -> warning.contains("without a valid BEGIN line"));
+    }
+
     private boolean trusts(TestCa issuer) {
         X509Certificate[] chain = {issuer.issue("peer", "127.0.0.1").certificate()};
         return reloader.material().handshakeRejectionReason(chain).isEmpty();
