@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.tls;
 
 import dev.rafthttp.tls.PeerTls;
+import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.Optional;
 import javax.net.ssl.KeyManager;
@@ -29,6 +30,13 @@ public final class TlsMaterial {
      */
     public static TlsMaterial load(PeerTls tls) throws TlsFilesException {
         return new TlsLoader(tls).material();
+    }
+
+    /** Reads a client's CA file like {@link #load}, and warns of what it skips, because no reloader will. */
+    public static TlsMaterial trustOnly(Path caFile) throws TlsFilesException {
+        TlsLoader loader = new TlsLoader(PeerTls.trustOnly(caFile));
+        TlsReloader.logSkipped(loader);
+        return loader.material();
     }
 
     /**

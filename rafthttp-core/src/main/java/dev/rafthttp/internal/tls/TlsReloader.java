@@ -95,7 +95,7 @@ public final class TlsReloader {
         }
     }
 
-    private static void logSkipped(TlsLoader loader) {
+    static void logSkipped(TlsLoader loader) {
         List<TlsValidationError> skipped = loader.skipped();
         if (!skipped.isEmpty()) {
             LOG.warn(

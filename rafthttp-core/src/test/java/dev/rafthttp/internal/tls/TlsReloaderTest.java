@@ -294,6 +294,15 @@ class TlsReloaderTest {
         assertThat(log.warnings()).anyMatch(warning -> warning.contains("without a valid BEGIN line"));
     }
 
+    @Test
+    void shouldWarnOfSkippedBlockInCaFileOfClient() throws Exception {
+        Path caFile = Files.writeString(directory.resolve("client-ca.pem"), ca.pem() + ca.pem().substring(0, 100));
+
+        TlsMaterial.trustOnly(caFile);
+
+        assertThat(log.warnings()).singleElement().asString().contains("client-ca.pem", "truncated");
+    }
+
     private boolean trusts(TestCa issuer) {
         X509Certificate[] chain = {issuer.issue("peer", "127.0.0.1").certificate()};
         return reloader.material().handshakeRejectionReason(chain).isEmpty();

@@ -74,7 +74,7 @@ public record Endpoint(
     /** Returns a context that trusts only the certificates in a PEM file. */
     public static SSLContext trusting(Path caFile) throws IOException {
         try {
-            return TlsMaterial.load(PeerTls.trustOnly(caFile)).newContext();
+            return TlsMaterial.trustOnly(caFile).newContext();
         } catch (TlsFilesException e) {
             throw new IOException(e.getMessage(), e);
         }

@@ -23,7 +23,7 @@ public final class TrustedCa {
      * @throws IOException if the file cannot be read or is invalid
      */
     public static TrustedCa read(Path file) throws IOException {
-        return new TrustedCa(file, TlsMaterial.load(PeerTls.trustOnly(file)).newContext());
+        return new TrustedCa(file, TlsMaterial.trustOnly(file).newContext());
     }
 
     /** Rereads the file, and returns a client context that trusts only its CAs. */
