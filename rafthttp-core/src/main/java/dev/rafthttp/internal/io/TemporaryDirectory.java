@@ -49,7 +49,8 @@ public final class TemporaryDirectory implements AutoCloseable {
         return create(Path.of(System.getProperty("java.io.tmpdir")), purpose);
     }
 
-    static TemporaryDirectory create(Path parent, String purpose) throws IOException {
+    /** Like {@link #create(String)}, but in another directory. */
+    public static TemporaryDirectory create(Path parent, String purpose) throws IOException {
         while (true) {
             Path root = Files.createTempDirectory(parent, purpose + "-" + PROCESS);
             try {

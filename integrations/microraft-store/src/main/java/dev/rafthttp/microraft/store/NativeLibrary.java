@@ -2,6 +2,8 @@ package dev.rafthttp.microraft.store;
 
 import dev.rafthttp.internal.io.TemporaryDirectory;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;
@@ -13,13 +15,23 @@ import org.rocksdb.RocksDB;
 final class NativeLibrary {
     private NativeLibrary() {}
 
+    private static @Nullable String configuredDirectory() {
+        String configured = System.getenv("ROCKSDB_SHAREDLIB_DIR");
+        return configured == null || configured.isEmpty() ? null : configured;
+    }
+
+    /** Returns where the library is unpacked. On a read-only root, {@code java.io.tmpdir} may not be writable. */
+    static Path writableDirectory() {
+        return Path.of(Objects.requireNonNullElse(configuredDirectory(), System.getProperty("java.io.tmpdir")));
+    }
+
     /** Does nothing if the library is loaded, which the application may have done from a path of its own. */
     static synchronized void load() throws IOException {
         if (RocksDB.rocksdbVersion() != null) {
             return;
         }
-        String configured = System.getenv("ROCKSDB_SHAREDLIB_DIR");
-        if (configured != null && !configured.isEmpty()) {
+        String configured = configuredDirectory();
+        if (configured != null) {
             load(configured, configured);
             return;
         }

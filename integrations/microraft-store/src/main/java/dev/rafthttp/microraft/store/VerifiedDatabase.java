@@ -66,7 +66,7 @@ final class VerifiedDatabase implements AutoCloseable {
         if (!manifest.isTorn()) {
             return path;
         }
-        repaired = TemporaryDirectory.create("rafthttp-manifest");
+        repaired = TemporaryDirectory.create(NativeLibrary.writableDirectory(), "rafthttp-manifest");
         manifest.copyIntactPart(repaired.path());
         options.get().setWalDir(path.toString()).setDbPaths(List.of(new DbPath(path, Long.MAX_VALUE)));
         return repaired.path();

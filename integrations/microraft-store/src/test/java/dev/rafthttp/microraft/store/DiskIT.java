@@ -15,6 +15,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -211,6 +212,10 @@ class DiskIT {
                 writer.kill();
             }
             assertThat(library.toFile().list()).hasSize(1);
+            if (start == 0) {
+                // Verifying a torn MANIFEST needs a directory too.
+                Files.write(Directories.last(directory, "MANIFEST.*"), new byte[] {1, 2, 3}, StandardOpenOption.APPEND);
+            }
         }
 
         try (ChildProcess writer =
