@@ -15,10 +15,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.Set;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
@@ -50,7 +50,7 @@ final class TlsLoader {
         client = new Part<>(load -> tls.clientCertificate()
                 .flatMap(files -> load.credential(
                         TlsFile.CLIENT_CERTIFICATE, files.certFile(), TlsFile.CLIENT_KEY, files.keyFile())));
-        trusted = new Part<>(load -> tls.trustedCaFile().flatMap(path -> load.certificates(TlsFile.TRUSTED_CA, path)));
+        trusted = new Part<>(load -> tls.trustedCaFile().flatMap(path -> load.cas(path, tls.crlFile())));
         revoked = new Part<>(load -> tls.crlFile()
                 .flatMap(path -> load.read(TlsFile.CRL, path, content -> RevokedCertificates.read(content, cas()))));
         if (!errors().isEmpty()) {
@@ -160,7 +160,11 @@ final class TlsLoader {
         private final Set<String> broken = new HashSet<>();
 
         Optional<Credential> credential(TlsFile certFile, Path certPath, TlsFile keyFile, Path keyPath) {
-            List<X509Certificate> chain = certificates(certFile, certPath).orElse(List.of());
+            List<X509Certificate> chain = read(
+                            certFile,
+                            certPath,
+                            content -> certificates(certFile, certPath, pem(certFile, certPath, content)))
+                    .orElse(List.of());
             return read(keyFile, keyPath, content -> {
                 PemFile pem = pem(keyFile, keyPath, content);
                 return chain.isEmpty()
@@ -172,16 +176,22 @@ final class TlsLoader {
             });
         }
 
-        Optional<List<X509Certificate>> certificates(TlsFile file, Path path) {
-            return read(
-                    file,
-                    path,
-                    content -> Certificates.read(
-                            pem(file, path, content),
-                            (block, problem) -> {
-                                broken.add(block.text());
-                                skipped.put(block.text(), new TlsValidationError(file, path, problem));
-                            }));
+        Optional<List<X509Certificate>> cas(Path path, Optional<Path> crlFile) {
+            return read(TlsFile.TRUSTED_CA, path, content -> {
+                PemFile pem = pem(TlsFile.TRUSTED_CA, path, content);
+                if (!pem.labelled("X509 CRL").isEmpty() && !crlFile.equals(Optional.of(path))) {
+                    String problem = "contains a CRL, which revokes nothing unless it is in the CRL file";
+                    skipped.put(problem, new TlsValidationError(TlsFile.TRUSTED_CA, path, problem));
+                }
+                return certificates(TlsFile.TRUSTED_CA, path, pem);
+            });
+        }
+
+        private List<X509Certificate> certificates(TlsFile file, Path path, PemFile pem) throws InvalidPemException {
+            return Certificates.read(pem, (block, problem) -> {
+                broken.add(block.text());
+                skipped.put(block.text(), new TlsValidationError(file, path, problem));
+            });
         }
 
         private PemFile pem(TlsFile file, Path path, byte[] content) throws InvalidPemException {

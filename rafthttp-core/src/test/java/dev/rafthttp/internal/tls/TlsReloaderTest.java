@@ -296,11 +296,23 @@ class TlsReloaderTest {
 
     @Test
     void shouldWarnOfSkippedBlockInCaFileOfClient() throws Exception {
-        Path caFile = Files.writeString(directory.resolve("client-ca.pem"), ca.pem() + ca.pem().substring(0, 100));
+        Path caFile = Files.writeString(
+                directory.resolve("client-ca.pem"), ca.pem() + ca.pem().substring(0, 100));
 
         TlsMaterial.trustOnly(caFile);
 
         assertThat(log.warnings()).singleElement().asString().contains("client-ca.pem", "truncated");
+    }
+
+    @Test
+    void shouldWarnOfCrlInCaFile() throws IOException {
+        write(
+                files.trustedCaFile().orElseThrow(),
+                ca.pem() + "-----BEGIN X509 CRL-----\nAAAA\n-----END X509 CRL-----\n");
+
+        pass();
+
+        assertThat(log.warnings()).anyMatch(warning -> warning.contains("revokes nothing"));
     }
 
     private boolean trusts(TestCa issuer) {

@@ -4,7 +4,6 @@ import dev.rafthttp.internal.concurrent.Interrupts;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsMaterial;
-import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,7 +1,6 @@
 package dev.rafthttp.admin.client;
 
 import dev.rafthttp.internal.tls.TlsMaterial;
-import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.nio.file.Path;
 import javax.net.ssl.SSLContext;
