@@ -163,6 +163,7 @@ public final class TlsReloader {
         }
         try {
             if (loader.reload()) {
+                logSkipped(loader);
                 replace(loader.material());
             }
             errors = loader.errors();
