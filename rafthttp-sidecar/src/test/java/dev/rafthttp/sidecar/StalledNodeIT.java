@@ -39,16 +39,17 @@ class StalledNodeIT extends SidecarPair {
 
     private TestNode startWithStalledNode() throws Exception {
         URI unreachable = Sidecars.freeUrl();
-        List<NodePeer> peers = LongStream.range(0, PEERS)
+        List<NodePeer> peers = LongStream.rangeClosed(0, PEERS)
                 .mapToObj(number -> new NodePeer(peer((int) number), List.of(unreachable), Dialect.PUSH))
                 .toList();
         b(withPeers(optionsOfB(), peers));
-        // This message is larger than the socket buffers, so writing it blocks all later messages.
-        byte[] large = message(0, MessageType.MsgVote).toBuilder()
+        // This message is larger than the socket buffers, so writing it blocks all later messages. Its sender sends
+        // nothing else: without a stream it counts as down, and its next messages would wait for that report.
+        byte[] large = message(PEERS, MessageType.MsgVote).toBuilder()
                 .setContext(ByteString.copyFrom(new byte[16 << 20]))
                 .build()
                 .toByteArray();
-        send(0, "/raft", "Content-Length: " + large.length, large);
+        send(PEERS, "/raft", "Content-Length: " + large.length, large);
         await().atMost(AWAIT_TIMEOUT).until(() -> node().get("taken").getAsInt() == 1);
         return receiver();
     }
