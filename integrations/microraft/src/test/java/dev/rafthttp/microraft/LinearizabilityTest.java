@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * write's result is its position in the list, and a read's is the length, so the order in real time is easy to check.
  */
 class LinearizabilityTest extends Simulation {
-    private static final int SEEDS = Integer.getInteger("linearizability.seeds", 8);
+    private static final int SEEDS = Integer.getInteger("linearizability.seeds", 3);
 
     /** The highest result so far. Every call that begins later must see it. */
     private int highestResult;

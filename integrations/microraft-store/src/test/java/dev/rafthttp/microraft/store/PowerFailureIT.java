@@ -43,9 +43,9 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -99,14 +99,22 @@ class PowerFailureIT {
         }
     }
 
+    /** Over a delayed link, several appends are in flight at once. */
+    @Tag("stress")
     @ParameterizedTest
-    @CsvSource({"1, 0", "32, 0", "1, 5", "32, 5"})
-    void shouldKeepAcknowledgedWritesAndVotesWhenPowerFails(int groups, int delayMillis) throws IOException {
-        // Over a delayed link, several appends are in flight at once.
+    @ValueSource(ints = {1, 32})
+    void shouldKeepAcknowledgedWritesAndVotesWhenLinksAreDelayed(int groups) throws IOException {
         links.forEach(link -> link.filter(bytes -> {
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(delayMillis));
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
             return true;
         }));
+
+        shouldKeepAcknowledgedWritesAndVotesWhenPowerFails(groups);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 32})
+    void shouldKeepAcknowledgedWritesAndVotesWhenPowerFails(int groups) throws IOException {
         for (int round = 0; round < ROUNDS; round++) {
             start(groups, 3);
             // A single busy group blocks in flush, and many hold their messages.
