@@ -50,6 +50,25 @@ class ReplicationTest extends Simulation {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"false, 2, 20", "true, 100, 120"})
+    void shouldAnnounceEachCommitOnlyToFollowerThatWaitsForIt(boolean isAtFollower, int min, int max) {
+        setRoundTripMillis(2);
+        Member leader = cluster.start();
+        Member follower = cluster.followers().get(0);
+        cluster.sent.clear();
+
+        for (int i = 0; i < 100; i++) {
+            cluster.await((isAtFollower ? follower : leader).write("w"));
+        }
+        cluster.runFor(Duration.ofMillis(60));
+
+        assertThat(cluster.sent)
+                .filteredOn(message -> message.getTo() == follower.id && message.getType() == MessageType.MsgHeartbeat)
+                .hasSizeBetween(min, max);
+        assertThat(follower.state.words).isEqualTo(leader.state.words);
+    }
+
     @Test
     void shouldSendQueuedWritesInOneAppendWithOneSync() {
         Member leader = cluster.start();

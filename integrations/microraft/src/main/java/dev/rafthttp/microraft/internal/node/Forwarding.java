@@ -81,6 +81,7 @@ final class Forwarding {
     }
 
     void reply(NodeMessage.Request request, long index, int count, String error) {
+        replication.forEach(request.sender()::equals, progress -> progress.onAwaited(index + Math.max(0, count - 1)));
         host.send(request.sender(), new NodeMessage.Reply(state.localEndpoint(), request.id(), index, count, error));
     }
 

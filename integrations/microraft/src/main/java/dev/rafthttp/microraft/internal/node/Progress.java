@@ -42,9 +42,15 @@ final class Progress {
     private static final int MAX_IN_FLIGHT = 2 * PER_ROUND_TRIP;
 
     /** On a fast link, waiting for the response and sending a larger batch costs less than sending ahead. */
+    private static final long FAST_RESPONSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
     private static final long MIN_APPEND_GAP_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private static final long MIN_ROUND_GAP_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+
+    /** Under load, the next append soon carries the commit index, and a message for each commit costs a tenth more. */
+    private static final long MIN_COMMIT_GAP_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
     private static final long PROBE_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long APPEND_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -85,6 +91,11 @@ final class Progress {
 
     /** The highest index that the follower can commit from the messages that were sent to it. */
     private long sentCommit;
+
+    /** The highest index that a caller at the follower waits for. */
+    private long awaitedCommit;
+
+    private long nextCommitNanos;
 
     /** The rounds of reads that the follower has yet to confirm. */
     private final Queue<Round> rounds = new ArrayDeque<>();
@@ -133,6 +144,7 @@ final class Progress {
         this.leader = leader;
         this.log = log;
         sent = guess;
+        nextCommitNanos = leader.now();
     }
 
     long match() {
@@ -203,7 +215,7 @@ final class Progress {
 
     private void replicate(long now) {
         while (sent < log.lastIndex() && inFlight.size() < MAX_IN_FLIGHT && inFlightBytes < leader.windowBytes()) {
-            long due = lastAppendNanos + Math.max(MIN_APPEND_GAP_NANOS, appendResponseNanos / PER_ROUND_TRIP);
+            long due = lastAppendNanos + appendGap();
             if (inFlight.isEmpty()) {
                 await(now + appendTimeout());
             } else if (due - now > 0 && log.bytesBetween(sent, log.lastIndex()) < appendBytes()) {
@@ -212,6 +224,13 @@ final class Progress {
             }
             sendEntries(STEADY_APPEND, now);
         }
+    }
+
+    /** Returns how long a small append waits for the response to the previous one. */
+    private long appendGap() {
+        return appendResponseNanos < FAST_RESPONSE_NANOS
+                ? 2 * FAST_RESPONSE_NANOS
+                : Math.max(MIN_APPEND_GAP_NANOS, appendResponseNanos / PER_ROUND_TRIP);
     }
 
     private long appendBytes() {
@@ -233,11 +252,22 @@ final class Progress {
 
     /** A heartbeat overtakes the appends, so it may name only an entry that the follower has acknowledged. */
     private void sendHeartbeatIfDue(long now, boolean hasSentEntries) {
-        boolean isAppendImminent = state == State.REPLICATE && sent < log.lastIndex();
-        boolean hasNewCommit = Math.min(leader.commitIndex(), match) > sentCommit;
-        if (isHeartbeatDue || isRoundDue(now) || (hasNewCommit && !hasSentEntries && !isAppendImminent)) {
+        if (isHeartbeatDue || isRoundDue(now) || (!hasSentEntries && isCommitDue(now))) {
             sendHeartbeat(now);
         }
+    }
+
+    private boolean isCommitDue(long now) {
+        boolean isAppendImminent = state == State.REPLICATE && sent < log.lastIndex();
+        if (isAppendImminent || Math.min(leader.commitIndex(), match) <= sentCommit) {
+            return false;
+        }
+        if (sentCommit < awaitedCommit || now - nextCommitNanos >= 0) {
+            nextCommitNanos = now + MIN_COMMIT_GAP_NANOS;
+            return true;
+        }
+        leader.wakeAt(nextCommitNanos);
+        return false;
     }
 
     void sendHeartbeat(long now) {
@@ -311,6 +341,11 @@ final class Progress {
 
     void onHeartbeatDue() {
         isHeartbeatDue = true;
+    }
+
+    /** A caller at the follower waits until it has applied this index. */
+    void onAwaited(long index) {
+        awaitedCommit = Math.max(awaitedCommit, index);
     }
 
     /** A follower that campaigns has restarted or was misled by a report, so it should hear from its leader now. */
