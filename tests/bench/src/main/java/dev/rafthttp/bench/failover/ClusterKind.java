@@ -19,7 +19,7 @@ public enum ClusterKind {
         this.title = title;
     }
 
-    String title() {
+    public String title() {
         return title;
     }
 

@@ -16,7 +16,7 @@ public enum Fault {
     }
 
     /** Returns the column heading. */
-    String title() {
+    public String title() {
         return title;
     }
 

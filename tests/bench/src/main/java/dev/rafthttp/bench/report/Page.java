@@ -148,11 +148,9 @@ public final class Page {
         sections.put(name, table.markdown(title, WriteTable.RATIOS).strip());
     }
 
-    /** Adds a table that its own command can publish, and that the record may therefore lack. */
+    /** Adds a table that its own command can publish, with the origin of such a table. */
     private void addSeparateTable(String name, String title) {
-        String table = results.hasTable(name)
-                ? results.table(name).markdown(title, WriteTable.RATIOS).strip()
-                : "The record does not contain this table.";
+        String table = results.table(name).markdown(title, WriteTable.RATIOS).strip();
         Optional<String> origin = results.findFact(Results.originOf(name));
         sections.put(name, table + origin.map(text -> "\n\n" + text).orElse(""));
     }

@@ -13,6 +13,8 @@ import static dev.rafthttp.bench.measure.Metric.P99;
 import static dev.rafthttp.bench.measure.Metric.RESIDENT;
 
 import dev.rafthttp.bench.compare.Scenario;
+import dev.rafthttp.bench.failover.ClusterKind;
+import dev.rafthttp.bench.failover.Fault;
 import dev.rafthttp.bench.measure.Lines;
 import dev.rafthttp.bench.measure.Metric;
 import dev.rafthttp.bench.measure.Spread;
@@ -51,22 +53,29 @@ record Summary(Results results) {
                 + row("MB/s, 1 MiB entries", THROUGHPUT_1M, MEGABYTES)
                 + row("p99 latency of heartbeats on a saturated link, µs", MIXED, P99)
                 + row("Peak resident memory, MiB", PACED, RESIDENT)
-                + "\n| Durable writes/s, 64 writers, no TLS | MicroRaft on rafthttp | SOFAJRaft |\n"
-                + "|---|---:|---:|\n"
-                + Results.GROUP_COUNTS.stream().map(this::storeRow).collect(Collectors.joining())
-                + Lines.format("""
-
-                        Medians of %s of `bin/rafthttp-bench report`. A bold figure beat every round of the others.
-                        Machine: %s; %s, or a larger heap for the stores.
-                        """, results.fact("rounds"), results.fact("machine"), results.fact("java"));
+                + "\n| A replicated service, no TLS | MicroRaft on rafthttp | SOFAJRaft | Apache Ratis |\n"
+                + "|---|---:|---:|---:|\n"
+                + failoverRow()
+                + storeRow("Durable writes/s, 64 writers, loopback", Results.groups(1), Page.WRITES)
+                + storeRow("The same with a round trip of 10 ms", Results.ROUND_TRIPS, "10 ms, " + Page.WRITES)
+                + "\nMedians on two cores. A bold figure beat every round of the others.\n";
     }
 
-    private String storeRow(int groups) {
-        Table table = results.table(Results.groups(groups));
-        List<Spread> figures = Stream.of(StoreKind.MICRORAFT_GROUPS, StoreKind.SOFAJRAFT)
-                .map(store -> table.get(Page.WRITES, store.title()))
+    private String failoverRow() {
+        Table table = results.table(Results.FAILOVER);
+        List<Spread> figures = Stream.of(ClusterKind.MICRORAFT, ClusterKind.SOFAJRAFT, ClusterKind.RATIS)
+                .map(cluster -> table.get(cluster.title(), Fault.KILL.title()))
                 .toList();
-        return medianRow(Page.groupsTitle(groups), Better.HIGHER, figures);
+        return medianRow("Failover after `kill -9`, ms", Better.LOWER, figures);
+    }
+
+    /** Leaves the last cell empty, because the write benchmark lacks Ratis. */
+    private String storeRow(String title, String tableName, String row) {
+        Table table = results.table(tableName);
+        List<Spread> figures = Stream.of(StoreKind.MICRORAFT_GROUPS, StoreKind.SOFAJRAFT)
+                .map(store -> table.get(row, store.title()))
+                .toList();
+        return medianRow(title, Better.HIGHER, figures).strip() + " |\n";
     }
 
     private String row(String title, Scenario scenario, Metric metric) {
