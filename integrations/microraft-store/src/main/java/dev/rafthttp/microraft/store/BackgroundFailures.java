@@ -23,12 +23,12 @@ final class BackgroundFailures implements AutoCloseable {
 
     /** @param onFailure called repeatedly after a failure */
     BackgroundFailures(
-            RocksDB rocks, String threadName, Supplier<String> lastError, Consumer<RocksDBException> onFailure) {
+            RocksDB rocks, String threadName, Supplier<String> firstError, Consumer<RocksDBException> onFailure) {
         thread = Executors.newSingleThreadScheduledExecutor(task -> BatchWriter.daemon(task, threadName));
         Runnable check = () -> {
             try {
                 if (rocks.getLongProperty("rocksdb.background-errors") > 0) {
-                    onFailure.accept(new RocksDBException(lastError.get()));
+                    onFailure.accept(new RocksDBException(firstError.get()));
                 }
             } catch (RocksDBException e) {
                 onFailure.accept(e);

@@ -72,7 +72,7 @@ final class Database implements AutoCloseable {
         }
         String threads = "microraft-" + location.member;
         reclaimer = new SpaceReclaimer(rocks, threads + "-compaction", this::fail);
-        backgroundFailures = new BackgroundFailures(rocks, threads + "-store-check", options::lastError, this::fail);
+        backgroundFailures = new BackgroundFailures(rocks, threads + "-store-check", options::firstError, this::fail);
     }
 
     static void create(Path path) throws RocksDBException {

@@ -1,5 +1,8 @@
 package dev.rafthttp.microraft.store;
 
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.Cache;
 import org.rocksdb.CompressionType;
@@ -55,9 +58,9 @@ final class RocksOptions implements AutoCloseable {
         return options;
     }
 
-    /** Returns the last error that RocksDB has logged, which is its only account of a background failure. */
-    String lastError() {
-        return logger.lastError;
+    /** Returns RocksDB's only account of a background failure. Its later errors are about attempts to recover. */
+    String firstError() {
+        return Objects.requireNonNullElse(logger.firstError.get(), "a flush or a compaction has failed");
     }
 
     @Override
@@ -69,7 +72,7 @@ final class RocksOptions implements AutoCloseable {
 
     /** Replaces RocksDB's log file, which would change a directory even while it is only verified. */
     private static final class Slf4jLogger extends org.rocksdb.Logger {
-        private volatile String lastError = "a flush or a compaction has failed";
+        private final AtomicReference<@Nullable String> firstError = new AtomicReference<>();
 
         Slf4jLogger() {
             super(InfoLogLevel.WARN_LEVEL);
@@ -80,7 +83,7 @@ final class RocksOptions implements AutoCloseable {
             // Errors reach the application as exceptions, and the warnings describe normal backpressure and recovery.
             LOG.debug("RocksDB: {}", message);
             if (level == InfoLogLevel.ERROR_LEVEL) {
-                lastError = message;
+                firstError.compareAndSet(null, message);
             }
         }
     }
