@@ -56,7 +56,7 @@ final class Database implements AutoCloseable {
         this.sync = sync;
         try (VerifiedDatabase verified = new VerifiedDatabase(location.files, synced)) {
             batches = verified.batches();
-            verified.manifest().cutTornPart();
+            verified.cutTornParts();
             note = new SyncedNote(directory.resolve(SyncedNote.FILE));
         } catch (Throwable e) {
             closeOptions();

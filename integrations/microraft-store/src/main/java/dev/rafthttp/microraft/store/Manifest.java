@@ -18,10 +18,10 @@ import java.util.zip.CRC32C;
  * it has verified that no synced batch depends on it. {@code DamageTest} shows both cases.
  */
 final class Manifest {
-    private static final int BLOCK_BYTES = 32 << 10;
+    static final int BLOCK_BYTES = 32 << 10;
 
     /** A record begins with a checksum (4 bytes), a length (2) and a type (1). */
-    private static final int HEADER_BYTES = 7;
+    static final int HEADER_BYTES = 7;
 
     private static final int CHECKSUM_MASK = 0xa282ead8;
 
@@ -74,10 +74,14 @@ final class Manifest {
 
     void cutTornPart() throws IOException {
         if (isTorn()) {
-            try (RandomAccessFile opened = new RandomAccessFile(file.toFile(), "rw")) {
-                opened.setLength(intactBytes);
-                opened.getFD().sync();
-            }
+            cut(file, intactBytes);
+        }
+    }
+
+    static void cut(Path log, long length) throws IOException {
+        try (RandomAccessFile opened = new RandomAccessFile(log.toFile(), "rw")) {
+            opened.setLength(length);
+            opened.getFD().sync();
         }
     }
 }

@@ -16,10 +16,11 @@ import org.rocksdb.RocksDBException;
 final class VerifiedDatabase implements AutoCloseable {
     private final RocksOptions options = new RocksOptions();
     private final Manifest manifest;
+    private final WriteAheadLogs logs;
     private final RocksDB rocks;
     private final long batches;
 
-    /** Stands in for the database's directory if its MANIFEST is torn. */
+    /** Stands in for the database's directory if its MANIFEST or a log must be cut. */
     private @Nullable TemporaryDirectory repaired;
 
     /** @param noted a number of batches that are known to be synced */
@@ -27,8 +28,8 @@ final class VerifiedDatabase implements AutoCloseable {
         RocksDB opened = null;
         try {
             manifest = readManifest(path);
-            opened =
-                    RocksDB.openReadOnly(options.get(), withIntactManifest(path).toString());
+            logs = new WriteAheadLogs(path);
+            opened = RocksDB.openReadOnly(options.get(), withoutTornParts(path).toString());
             rocks = opened;
             rocks.verifyChecksum();
             batches = Keys.decodeCount(rocks.get(Keys.BATCH_COUNT));
@@ -62,13 +63,14 @@ final class VerifiedDatabase implements AutoCloseable {
         return new IOException("it is damaged or unreadable: " + description, cause);
     }
 
-    private Path withIntactManifest(Path path) throws IOException {
-        if (!manifest.isTorn()) {
+    private Path withoutTornParts(Path path) throws IOException {
+        if (!manifest.isTorn() && !logs.needCutting()) {
             return path;
         }
         repaired = TemporaryDirectory.create(NativeLibrary.writableDirectory(), "rafthttp-manifest");
         manifest.copyIntactPart(repaired.path());
-        options.get().setWalDir(path.toString()).setDbPaths(List.of(new DbPath(path, Long.MAX_VALUE)));
+        logs.copyCut(repaired.path());
+        options.get().setDbPaths(List.of(new DbPath(path, Long.MAX_VALUE)));
         return repaired.path();
     }
 
@@ -76,8 +78,10 @@ final class VerifiedDatabase implements AutoCloseable {
         return batches;
     }
 
-    Manifest manifest() {
-        return manifest;
+    /** Changes the database's files, so that RocksDB can open them. */
+    void cutTornParts() throws IOException {
+        manifest.cutTornPart();
+        logs.cut();
     }
 
     DatabaseReader reader() {

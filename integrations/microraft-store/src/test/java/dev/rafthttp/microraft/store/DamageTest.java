@@ -8,6 +8,8 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.microraft.internal.SharedStore;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -17,10 +19,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Starts with 50 entries in a table, and 50 in the write-ahead log. */
 class DamageTest {
@@ -122,6 +126,28 @@ class DamageTest {
                 assertThat(Models.restore(store, 7).getLogEntries()).hasSize(100);
             }
         }
+    }
+
+    /** A separate thread, because RocksDB would otherwise hang the build. */
+    @ParameterizedTest
+    @ValueSource(ints = {5, 8, 9, 11, 131})
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void shouldOpenWholeWhenTornRecordHasForeignType(int type) throws IOException {
+        byte[] record = Arrays.copyOf(new byte[] {1, 2, 3, 4, 20, 0, (byte) type}, 512);
+
+        shouldOpenWholeWhenOnlyUnsyncedDataIsDamaged(path -> append(Directories.last(path, WAL), record));
+    }
+
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void shouldRefuseWhenSyncedRecordHasForeignType() throws IOException {
+        Path log = Directories.last(directory, WAL);
+        int firstLength = ByteBuffer.wrap(Files.readAllBytes(log))
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .getChar(4);
+        Directories.overwrite(log, 7 + firstLength + 6, new byte[] {5});
+
+        assertRefused(Models.CLUSTER, Models.MEMBER, LOST);
     }
 
     @Test
