@@ -3,6 +3,7 @@ package dev.rafthttp.microraft.store;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.microraft.MemberEndpoint;
+import dev.rafthttp.microraft.internal.RestoredClusters;
 import dev.rafthttp.microraft.store.ReplicaFormat.SnapshotHeader;
 import io.microraft.MembershipChangeMode;
 import io.microraft.RaftEndpoint;
@@ -14,7 +15,6 @@ import io.microraft.model.log.RaftGroupMembersView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongFunction;
@@ -59,7 +59,7 @@ final class Restorer implements AutoCloseable {
         if (isInsideSource(target.toAbsolutePath().normalize())) {
             throw new IOException("the target must be outside the source");
         }
-        ClusterId cluster = new ClusterId(new SecureRandom().nextLong(1, Long.MAX_VALUE));
+        ClusterId cluster = RestoredClusters.newId();
         StoreDirectory.create(target, new Owner(false, cluster, member), prepared -> {
                     Database.create(prepared);
                     Database.Location location = new Database.Location(prepared, prepared, member);

@@ -1,12 +1,15 @@
 package dev.rafthttp.microraft.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.microraft.MemberEndpoint;
+import dev.rafthttp.microraft.MicroRaftMember;
 import dev.rafthttp.microraft.OperationCodec;
 import dev.rafthttp.microraft.internal.SharedStore;
 import io.microraft.MembershipChangeMode;
@@ -115,6 +118,20 @@ class BackupTest {
                             .getMembers())
                     .containsExactly(MemberEndpoint.of(0x509));
         }
+    }
+
+    @Test
+    void shouldRefuseMemberWhenItJoinsRestoredClusterWithOldFounders() throws IOException {
+        ClusterId cluster = MemberStore.restore(backup, target, VOTER);
+        MemberEndpoint joining = Models.endpoint(2);
+        List<MemberEndpoint> old = List.of(Models.endpoint(1), joining, Models.endpoint(3));
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> MicroRaftMember.builder(cluster, joining, old))
+                .withMessageContaining("cluster " + cluster + " was restored, so it has 1 founder, but 3 are given");
+        assertThatNoException().isThrownBy(() -> MicroRaftMember.builder(cluster, joining, List.of(VOTER)));
+        assertThatNoException()
+                .isThrownBy(() -> MicroRaftMember.builder(new ClusterId(cluster.value() ^ 1), joining, old));
     }
 
     @Test

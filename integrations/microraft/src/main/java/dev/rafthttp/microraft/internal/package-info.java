@@ -1,4 +1,4 @@
-/** What the adapter needs from {@code rafthttp-microraft-store}, on which it does not depend. Not API. */
+/** What the adapter shares with {@code rafthttp-microraft-store}, on which it does not depend. Not API. */
 @NullMarked
 package dev.rafthttp.microraft.internal;
 
