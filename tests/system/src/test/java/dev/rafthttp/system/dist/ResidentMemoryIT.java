@@ -68,6 +68,7 @@ class ResidentMemoryIT {
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     private final AtomicLong sent = new AtomicLong();
     private final AtomicLong received = new AtomicLong();
+    private final AtomicLong lastReceivedIndex = new AtomicLong();
 
     @TempDir
     private Path directory;
@@ -108,15 +109,18 @@ class ResidentMemoryIT {
                 leader.send(append(1));
                 return received.get() > 0;
             });
+            Runnable send = () -> leader.send(append(sent.incrementAndGet()));
             ScheduledFuture<?> load = timer.scheduleAtFixedRate(
                     () -> {
-                        if (sent.get() - received.get() < MAX_IN_FLIGHT) {
-                            leader.send(append(sent.incrementAndGet()));
+                        if (sent.get() - lastReceivedIndex.get() < MAX_IN_FLIGHT) {
+                            send.run();
                         }
                     },
                     0,
                     DURATION.toNanos() / MESSAGES,
                     TimeUnit.NANOSECONDS);
+            // A session that times out on a busy machine loses all messages in flight. A probe reopens the window.
+            ScheduledFuture<?> probes = timer.scheduleWithFixedDelay(send, 1, 1, TimeUnit.SECONDS);
             for (long sample = 1; sample <= SAMPLES; sample++) {
                 long messages = sample * MESSAGES / SAMPLES;
                 await().atMost(DURATION.plusMinutes(2)).until(() -> received.get() >= messages);
@@ -125,6 +129,7 @@ class ResidentMemoryIT {
                 }
             }
             load.cancel(false);
+            probes.cancel(false);
         }
 
         for (String name : processes.keySet()) {
@@ -151,6 +156,7 @@ class ResidentMemoryIT {
     private SidecarClient node(int id) {
         RaftCallback counting = envelope -> {
             received.incrementAndGet();
+            lastReceivedIndex.set(envelope.message().getIndex() + 1);
             return RaftCallback.ACCEPTED;
         };
         return SidecarClient.builder(urls.get(3 + id), new MemberId(id), new ClusterId(1))
