@@ -319,8 +319,10 @@ class PeerTlsTest {
                 .crl(Files.write(directory.resolve("crl.der"), nested))
                 .build();
 
+        // Java 17 overflows its stack, whereas later versions have a limit of their own.
         assertThat(TlsErrors.in(tls))
                 .extracting(TlsValidationError::problem)
-                .containsExactly("contains DER that is nested too deeply", "contains DER that is nested too deeply");
+                .hasSize(2)
+                .allSatisfy(problem -> assertThat(problem).containsAnyOf("nested too deeply", "depth limit"));
     }
 }
