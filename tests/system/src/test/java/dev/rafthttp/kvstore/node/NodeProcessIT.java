@@ -202,8 +202,9 @@ class NodeProcessIT {
         String follower =
                 NAMES.stream().filter(name -> !name.equals(leader)).findFirst().orElseThrow();
         nodes.remove(follower).close();
+        // More than a sidecar's heap, but less than the eighth of this JVM's at which a node compacts its log.
         String value = "x".repeat(512 << 10);
-        for (int i = 0; i < 280; i++) {
+        for (int i = 0; i < 140; i++) {
             put(leader, "large-" + i, value);
         }
 
@@ -372,7 +373,7 @@ class NodeProcessIT {
                     "--node-token-file=" + directory.resolve("token"));
         }
         Path log = directory.resolve("sidecar-" + name + ".log");
-        sidecars.put(name, sidecar.fromClassPath("-Xmx128m").start(log));
+        sidecars.put(name, sidecar.fromClassPath("-Xmx64m").start(log));
     }
 
     private static boolean hasTls(String name) {
