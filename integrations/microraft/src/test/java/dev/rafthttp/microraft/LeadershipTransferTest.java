@@ -84,6 +84,25 @@ class LeadershipTransferTest extends Simulation {
         assertThat(cluster.await(leader.node().replicate("x"))).isCompleted();
     }
 
+    /** The others die while the request to campaign is on its way, as when a whole cluster is stopped. */
+    @ParameterizedTest
+    @CsvSource({"0, -1", "1, -1", "0, 1"})
+    void shouldNotWaitForSuccessorThatIsDown(int dying, int alsoDying) {
+        List<Member> followers = cluster.followers();
+        cluster.runFor(Duration.ofMillis(10));
+
+        CompletableFuture<?> transfer = leader.member.transferLeadership();
+        followers.get(dying).kill();
+        if (alsoDying >= 0) {
+            followers.get(alsoDying).kill();
+        }
+
+        assertThat(cluster.runUntil(transfer::isDone)).isLessThan(Duration.ofMillis(100));
+        if (alsoDying < 0) {
+            assertThat(cluster.leader()).isEqualTo(followers.get(1 - dying));
+        }
+    }
+
     @Test
     void shouldRefuseTransferAtFollowerAndToStranger() {
         assertThat(failureOf(cluster.followers().get(0).node().transferLeadership(leader.endpoint)))

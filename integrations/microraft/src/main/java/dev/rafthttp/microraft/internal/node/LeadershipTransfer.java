@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -58,11 +59,7 @@ final class LeadershipTransfer {
             start(current.endpoint(), done);
             return;
         }
-        // While entries are in flight, a voter that is one append behind is as suitable as the others.
-        long maxLag = isCommitted() ? 0 : raft.getConfig().getAppendEntriesRequestBatchSize();
-        Optional<RaftEndpoint> target =
-                replication.refresh() ? host.chooseSuccessor(candidates(maxLag)) : Optional.empty();
-        target.ifPresentOrElse(chosen -> start(chosen, done), () -> done.completeNull(state.commitIndex()));
+        chooseAny().ifPresentOrElse(chosen -> start(chosen, done), () -> done.completeNull(state.commitIndex()));
         mayChooseOther = true;
     }
 
@@ -94,8 +91,7 @@ final class LeadershipTransfer {
         long now = loop.now();
         long deadline = startNanos + TimeUnit.SECONDS.toNanos(raft.getConfig().getLeaderHeartbeatTimeoutSecs());
         if (now - deadline >= 0) {
-            state.completeLeadershipTransfer(new TimeoutException(
-                    "the leadership transfer from " + loop.name() + " to " + target + " timed out"));
+            fail(target, "timed out");
             return;
         }
         loop.wakeAt(deadline);
@@ -112,6 +108,28 @@ final class LeadershipTransfer {
         } else if (mayChooseOther) {
             loop.wakeAt(startNanos + SUCCESSOR_NANOS);
         }
+    }
+
+    /** Writes are refused during a transfer, so it does not wait for a successor that is down. */
+    void onDown(Predicate<RaftEndpoint> replicas) {
+        RaftEndpoint target = successor;
+        if (state.leadershipTransferState() == null || target == null || !replicas.test(target)) {
+            return;
+        }
+        Optional<RaftEndpoint> other = mayChooseOther ? chooseAny() : Optional.empty();
+        other.ifPresentOrElse(chosen -> successor = chosen, () -> fail(target, "failed, because that member is down"));
+        triggerNanos = loop.now();
+    }
+
+    private Optional<RaftEndpoint> chooseAny() {
+        // While entries are in flight, a voter that is one append behind is as suitable as the others.
+        long maxLag = isCommitted() ? 0 : raft.getConfig().getAppendEntriesRequestBatchSize();
+        return replication.refresh() ? host.chooseSuccessor(candidates(maxLag)) : Optional.empty();
+    }
+
+    private void fail(RaftEndpoint target, String outcome) {
+        state.completeLeadershipTransfer(
+                new TimeoutException("the leadership transfer from " + loop.name() + " to " + target + " " + outcome));
     }
 
     private void trigger(RaftEndpoint voter) {

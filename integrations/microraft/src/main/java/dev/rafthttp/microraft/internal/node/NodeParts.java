@@ -194,6 +194,7 @@ final class NodeParts {
         leader.onDown(replicas);
         if (!usesLeaderLease) {
             elections.onDown(replicas);
+            transfer.onDown(replicas);
         }
     }
 
