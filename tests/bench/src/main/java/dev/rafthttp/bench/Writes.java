@@ -121,10 +121,15 @@ final class Writes implements Callable<Integer> {
                     spec.commandLine(), "--groups " + groups + " needs --stores microraft-groups or sofajraft");
         }
         List<Load> loads = loads();
+        boolean isDelayed = roundTrips.stream().anyMatch(millis -> millis > 0);
         if (publication.isRequested()
-                && !(kinds.equals(Results.GROUP_STORES) && logs.equals(List.of(LogLocation.DISK)))) {
+                && !(kinds.equals(Results.GROUP_STORES)
+                        && logs.equals(List.of(LogLocation.DISK))
+                        && (isDelayed ? groups == 1 : Results.GROUP_COUNTS.contains(groups)))) {
             throw new ParameterException(
-                    spec.commandLine(), "--publish needs --stores microraft-groups,sofajraft and --log disk");
+                    spec.commandLine(),
+                    "--publish needs --stores microraft-groups,sofajraft, --log disk, and --groups 1 or, without"
+                            + " --round-trips, any of " + Results.GROUP_COUNTS);
         }
         Arguments.atLeast(spec.commandLine(), "--first", firstSeconds, 0);
         Arguments.atLeast(spec.commandLine(), "--warm-up", warmUpSeconds, 0);
@@ -136,7 +141,7 @@ final class Writes implements Callable<Integer> {
         }
         WriteRuns runs = new WriteRuns(
                 loads,
-                new Workload(size, groups, snapshotInterval, roundTrips.stream().anyMatch(millis -> millis > 0)),
+                new Workload(size, groups, snapshotInterval, isDelayed),
                 firstSeconds,
                 warmUpSeconds,
                 seconds,
@@ -150,7 +155,7 @@ final class Writes implements Callable<Integer> {
             Table table = runs.measure(kinds, log, host, err);
             out.printf("%n%s", table.markdown(log.title(), WriteTable.RATIOS));
             out.flush();
-            publication.publish(spec.commandLine(), Results.ROUND_TRIPS, table);
+            publication.publish(spec.commandLine(), isDelayed ? Results.ROUND_TRIPS : Results.groups(groups), table);
         }
         return 0;
     }

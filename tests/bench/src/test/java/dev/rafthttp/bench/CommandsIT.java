@@ -276,6 +276,7 @@ class CommandsIT {
         "writes --stores pigeon, pigeon",
         "writes --rate 100, need --stores microraft-groups or sofajraft",
         "writes --publish, --publish needs --stores",
+        "'writes --publish --stores microraft-groups,sofajraft --log disk --groups 5', 'any of [1, 32]'",
         "failover --members 2, --members must be at least 3",
         "failover --round-trip 40, need --clusters microraft",
     })

@@ -126,8 +126,8 @@ public final class Page {
         addTable(Results.GO_STORE, Results.GO_STORES, results.fact("disk"));
         addTable(Results.HASHICORP_STORE, Results.HASHICORP_STORES, "Log in memory");
         addTable(Results.WAN, List.of(StoreKind.GO_ETCD, StoreKind.GO_SIDECAR), WanRuns.LINK.toString());
-        addSeparateTable(Results.ROUND_TRIPS, "Round trip and load");
-        addSeparateTable(Results.FAILOVER, FailoverRuns.TITLE);
+        addTable(Results.ROUND_TRIPS, "Round trip and load");
+        addTable(Results.FAILOVER, FailoverRuns.TITLE);
         // The bars of "kinds" carry different messages, so none loses to another.
         sections.put(
                 "losses",
@@ -145,11 +145,11 @@ public final class Page {
         Table table = results.table(name);
         // Fail instead of printing a table without one of its columns.
         stores.forEach(store -> table.get(WRITES, store.title()));
-        sections.put(name, table.markdown(title, WriteTable.RATIOS).strip());
+        addTable(name, title);
     }
 
-    /** Adds a table that its own command can publish, with the origin of such a table. */
-    private void addSeparateTable(String name, String title) {
+    /** Adds a table, and its origin if it was published by its own command. */
+    private void addTable(String name, String title) {
         String table = results.table(name).markdown(title, WriteTable.RATIOS).strip();
         Optional<String> origin = results.findFact(Results.originOf(name));
         sections.put(name, table + origin.map(text -> "\n\n" + text).orElse(""));
