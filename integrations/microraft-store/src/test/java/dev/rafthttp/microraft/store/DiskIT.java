@@ -19,6 +19,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -188,14 +189,24 @@ class DiskIT {
         return Collections.max(List.of(store.resolve("db").toFile().list((parent, name) -> name.matches(WAL))));
     }
 
+    /** Only the tables find no space. On a full file system, the flush would race the new log for the last pages. */
     @Test
-    void shouldFailIdleStoreWhenFlushFindsDiskFull() {
-        String script = "mount -t tmpfs -o size=60m tmpfs \"$0\" && exec \"$@\"";
-        List<Object> words = new ArrayList<>(List.of("unshare", "--mount", "sh", "-c", script, directory));
-        words.addAll(Jvm.main(List.of(), IdleWriter.class, List.of(directory.toString()))
-                .words());
+    @ExpectedErrors("No space left on device")
+    void shouldFailIdleStoreWhenFlushFindsDiskFull() throws IOException {
+        try (MemberStore store = Models.open(directory)) {
+            SharedStore.Log log = Models.create(store, 7);
+            for (int number = 0; number < 100; number++) {
+                Files.createSymbolicLink(
+                        directory.resolve(String.format(Locale.ROOT, "db/%06d.sst", number)), Path.of("/dev/full"));
+            }
 
-        assertThat(Command.of(words).check()).contains("failure: cannot write the store", ".sst");
+            fillLog(directory, log, 0);
+
+            assertThat(log.failure()
+                            .orTimeout(Timeouts.LONG.toSeconds(), TimeUnit.SECONDS)
+                            .join())
+                    .hasMessageContainingAll("cannot write the store", ".sst", "No space left on device");
+        }
     }
 
     @Test
@@ -243,27 +254,6 @@ class DiskIT {
         return Directories.files(directory, ".*").stream()
                 .mapToLong(file -> file.toFile().length())
                 .sum();
-    }
-
-    /** Leaves room for the logs but not for a table, stops writing at the first flush, and prints the failure. */
-    static final class IdleWriter {
-        private IdleWriter() {}
-
-        public static void main(String[] args) throws Exception {
-            Path path = Path.of(args[0]);
-            try (MemberStore store = Models.open(path)) {
-                SharedStore.Log log = Models.create(store, 7);
-                long spare = path.toFile().getUsableSpace() - 22 * MIB;
-                Files.write(path.resolve(".filler"), new byte[(int) spare]);
-                try {
-                    fillLog(path, log, 0);
-                } catch (IOException e) {
-                    System.out.println("the last write was slower than the flush: " + e);
-                }
-                IOException failure = log.failure().get(Timeouts.LONG.toSeconds(), TimeUnit.SECONDS);
-                System.out.println("failure: " + failure.getMessage());
-            }
-        }
     }
 
     /** Appends entries of 64 KiB, and prints how many are durable. */
