@@ -4,6 +4,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.concurrent.FatalErrors;
+import dev.rafthttp.microraft.internal.RestoredClusters;
 import dev.rafthttp.microraft.internal.SharedStore;
 import dev.rafthttp.microraft.internal.node.ManagedNode;
 import dev.rafthttp.microraft.internal.node.NodeHost;
@@ -88,6 +89,9 @@ final class Replica implements NodeHost {
         try {
             node = new ManagedNode(this, groupId, executor, opened.store(), opened.restored(), options);
             checkIdentity();
+            if (group == Envelope.NO_GROUP && opened.restored() == null) {
+                checkFounding();
+            }
         } catch (Throwable e) {
             closeLog();
             throw e;
@@ -102,6 +106,17 @@ final class Replica implements NodeHost {
         }
         if (log != null) {
             log.checkReplica(node.node().getLocalEndpoint());
+        }
+    }
+
+    /** A founder with an empty log could be elected beside the restored member, and start a second history. */
+    private void checkFounding() {
+        RaftNode raft = node.node();
+        if (RestoredClusters.isRestored(host.cluster())
+                && raft.getInitialMembers().getMembers().contains(raft.getLocalEndpoint())) {
+            throw new IllegalArgumentException("cannot found cluster " + host.cluster() + " as member " + host.id()
+                    + ", which has no data: a restore has founded it; pass only the restored member as a founder,"
+                    + " and add the others as learners");
         }
     }
 

@@ -11,6 +11,8 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.microraft.MemberEndpoint;
 import dev.rafthttp.microraft.MicroRaftMember;
 import dev.rafthttp.microraft.OperationCodec;
+import dev.rafthttp.microraft.ReplicaStorage;
+import dev.rafthttp.microraft.fixture.NoOpStateMachine;
 import dev.rafthttp.microraft.internal.SharedStore;
 import io.microraft.MembershipChangeMode;
 import io.microraft.persistence.RestoredRaftState;
@@ -30,6 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Starts with a stopped store and its backup. Group 7 has data, and the replica of group 8 was deleted. */
 class BackupTest {
+    private static final MemberEndpoint JOINING = Models.endpoint(2);
     private static final MemberEndpoint VOTER = Models.endpoint(5);
     private static final String LARGE = "x".repeat(5 << 19);
 
@@ -120,18 +123,29 @@ class BackupTest {
         }
     }
 
-    @Test
-    void shouldRefuseMemberWhenItJoinsRestoredClusterWithOldFounders() throws IOException {
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void shouldRefuseEmptyMemberWhenItWouldFoundRestoredCluster(int oldFounders) throws IOException {
         ClusterId cluster = MemberStore.restore(backup, target, VOTER);
-        MemberEndpoint joining = Models.endpoint(2);
-        List<MemberEndpoint> old = List.of(Models.endpoint(1), joining, Models.endpoint(3));
+        List<MemberEndpoint> old =
+                List.of(JOINING, Models.endpoint(1), Models.endpoint(3)).subList(0, oldFounders);
 
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> MicroRaftMember.builder(cluster, joining, old))
-                .withMessageContaining("cluster " + cluster + " was restored, so it has 1 founder, but 3 are given");
-        assertThatNoException().isThrownBy(() -> MicroRaftMember.builder(cluster, joining, List.of(VOTER)));
-        assertThatNoException()
-                .isThrownBy(() -> MicroRaftMember.builder(new ClusterId(cluster.value() ^ 1), joining, old));
+                .isThrownBy(() -> buildEmpty(cluster, old))
+                .withMessageContaining("cannot found cluster " + cluster + " as member 2, which has no data");
+        assertThatNoException().isThrownBy(() -> buildEmpty(cluster, List.of(VOTER)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, -1, 0x48674bc7, 0x0123456789abcdefL})
+    void shouldLetEmptyMemberFoundClusterWhoseIdPeopleChose(long id) {
+        assertThatNoException().isThrownBy(() -> buildEmpty(new ClusterId(id), List.of(JOINING)));
+    }
+
+    private static void buildEmpty(ClusterId cluster, List<MemberEndpoint> founders) {
+        MicroRaftMember.builder(cluster, JOINING, founders)
+                .build(new NoOpStateMachine(), OperationCodec.strings(), ReplicaStorage.inMemory())
+                .close();
     }
 
     @Test

@@ -20,7 +20,9 @@ public final class RestoredClusters {
 
     /** Returns whether {@link #newId} has made this ID. */
     public static boolean isRestored(ClusterId cluster) {
-        return cluster.equals(withChecksum((int) (cluster.value() >>> Integer.SIZE)));
+        int random = (int) (cluster.value() >>> Integer.SIZE);
+        // Excludes the IDs that people choose: small ones, and all bits set, which is its own checksum.
+        return random > 0 && cluster.equals(withChecksum(random));
     }
 
     private static ClusterId withChecksum(int random) {
