@@ -39,6 +39,8 @@ final class Publication {
                 Lines.format(
                         "Measured separately, at commit `%s` on %s: `bin/rafthttp-bench %s`.",
                         Checkout.commit(), Runner.machine(), arguments));
+        // A table that lacks a row of the pages fails here, before any file has changed.
+        Page.render(results);
         results.write(record);
         Page.write(Results.read(record), Checkout.root());
     }
