@@ -336,7 +336,7 @@ components:
         rafthttp:
           type: string
           description: The version of the sidecar.
-          examples: ["0.3.0"]
+          examples: ["0.4.0"]
         commit:
           type: string
           description: The Git commit, with `-dirty` if files were modified. Absent if the build had no repository.

@@ -7,7 +7,7 @@ require (
 	github.com/hashicorp/raft v1.7.2
 	github.com/hashicorp/raft-boltdb/v2 v2.3.1
 	rafthttp-example/etcd-raft v0.0.0
-	rafthttp.dev/sidecar/hashicorpraft v0.3.0
+	rafthttp.dev/sidecar/hashicorpraft v0.4.0
 )
 
 require (
@@ -25,7 +25,7 @@ require (
 	go.etcd.io/raft/v3 v3.7.0 // indirect
 	golang.org/x/sys v0.13.0 // indirect
 	google.golang.org/protobuf v1.36.11 // indirect
-	rafthttp.dev/sidecar v0.3.0 // indirect
+	rafthttp.dev/sidecar v0.4.0 // indirect
 )
 
 replace (

@@ -12,7 +12,7 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>17</maven.compiler.release>
-    <rafthttp.version>0.3.0</rafthttp.version>
+    <rafthttp.version>0.4.0</rafthttp.version>
   </properties>
 
   <dependencies>

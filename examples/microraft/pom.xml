@@ -7,14 +7,14 @@
   <!-- This POM has no parent, so that you can copy the directory as a starting point for your own project. -->
   <groupId>dev.rafthttp</groupId>
   <artifactId>rafthttp-kvstore</artifactId>
-  <version>0.3.0</version>
+  <version>0.4.0</version>
   <name>rafthttp key-value store</name>
   <description>
     A replicated key-value store built on MicroRaft. Runs as a single-process cluster or as nodes with sidecars.
   </description>
 
   <properties>
-    <rafthttp.version>0.3.0</rafthttp.version>
+    <rafthttp.version>0.4.0</rafthttp.version>
     <protobuf.version>3.25.8</protobuf.version>
     <maven.compiler.release>17</maven.compiler.release>
     <maven.deploy.skip>true</maven.deploy.skip>

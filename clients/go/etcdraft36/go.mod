@@ -4,7 +4,7 @@ go 1.23
 
 require (
 	go.etcd.io/raft/v3 v3.6.0
-	rafthttp.dev/sidecar v0.3.0
+	rafthttp.dev/sidecar v0.4.0
 )
 
 require (

@@ -5,7 +5,7 @@ go 1.23
 require (
 	github.com/hashicorp/raft v1.7.2
 	google.golang.org/protobuf v1.36.11
-	rafthttp.dev/sidecar v0.3.0
+	rafthttp.dev/sidecar v0.4.0
 )
 
 require (

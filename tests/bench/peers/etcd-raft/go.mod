@@ -8,7 +8,7 @@ require (
 	go.etcd.io/raft/v3 v3.7.0
 	go.uber.org/zap v1.27.1
 	google.golang.org/protobuf v1.36.11
-	rafthttp.dev/sidecar v0.3.0
+	rafthttp.dev/sidecar v0.4.0
 )
 
 require (

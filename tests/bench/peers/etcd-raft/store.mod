@@ -6,8 +6,8 @@ go 1.26.8
 require (
 	go.etcd.io/raft/v3 v3.7.0
 	google.golang.org/protobuf v1.36.11
-	rafthttp.dev/sidecar v0.3.0
-	rafthttp.dev/sidecar/etcdraft v0.3.0
+	rafthttp.dev/sidecar v0.4.0
+	rafthttp.dev/sidecar/etcdraft v0.4.0
 )
 
 require (
