@@ -498,17 +498,6 @@ public final class MicroRaftGroups implements AutoCloseable {
             return this;
         }
 
-        /**
-         * Lets a leader answer {@link io.microraft.QueryPolicy#LEADER_LEASE} queries from its lease, without a round
-         * trip. A lease relies on the followers' timers, so a dead leader is then replaced only after MicroRaft's leader
-         * heartbeat timeout. By default, such a query is confirmed like a linearizable one, and the followers replace a
-         * leader as soon as the transport reports it down. The members of a group may differ in this option.
-         */
-        public Builder useLeaderLease() {
-            options.usesLeaderLease = true;
-            return this;
-        }
-
         HostOptions options() {
             return options;
         }

@@ -113,20 +113,6 @@ class ElectionsTest extends Simulation {
         assertThat(cluster.leader().term()).isEqualTo(term);
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void shouldWaitForTimeoutWhenLeaderMayHoldLease(boolean isOlderVersion) {
-        if (isOlderVersion) {
-            removeAnnouncements();
-        } else {
-            cluster.options = MicroRaftMember.Builder::useLeaderLease;
-        }
-        cluster.start().kill();
-
-        assertThat(cluster.runUntil(() -> cluster.members().stream().anyMatch(Member::leads)))
-                .isBetween(Duration.ofSeconds(9), Duration.ofSeconds(14));
-    }
-
     @Test
     void shouldReplaceLeaderThatHangsAfterTimeout() {
         Member hanging = cluster.start();

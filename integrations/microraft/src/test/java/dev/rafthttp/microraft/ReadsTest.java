@@ -71,17 +71,6 @@ class ReadsTest extends Simulation {
     }
 
     @Test
-    void shouldAnswerFromLeaseWithoutMessageWhenOptionIsSet() {
-        cluster.options = MicroRaftMember.Builder::useLeaderLease;
-        Member leader = cluster.start();
-        cluster.losing = message -> true;
-
-        assertThat(cluster.await(query(leader, QueryPolicy.LEADER_LEASE))).isCompleted();
-        cluster.runFor(Duration.ofSeconds(11));
-        assertThat(failureOf(query(leader, QueryPolicy.LEADER_LEASE))).isInstanceOf(NotLeaderException.class);
-    }
-
-    @Test
     void shouldWaitAtFollowerUntilItHasAppliedReadIndex() {
         Member leader = cluster.start();
         Member lagging = cluster.followers().get(0);

@@ -29,12 +29,10 @@ final class CheckedNode implements RaftNode {
     private final RaftNodeImpl node;
     private final NodeLoop loop;
     private final NodeParts parts;
-    private final boolean usesLeaderLease;
 
-    CheckedNode(NodeLoop loop, NodeParts parts, boolean usesLeaderLease) {
+    CheckedNode(NodeLoop loop, NodeParts parts) {
         this.loop = loop;
         this.parts = parts;
-        this.usesLeaderLease = usesLeaderLease;
         node = loop.raft();
     }
 
@@ -127,7 +125,7 @@ final class CheckedNode implements RaftNode {
     @Override
     public <T> CompletableFuture<Ordered<T>> query(
             Object operation, QueryPolicy policy, Optional<Long> minCommitIndex, Optional<Duration> timeout) {
-        if (policy == QueryPolicy.EVENTUAL_CONSISTENCY || (policy == QueryPolicy.LEADER_LEASE && usesLeaderLease)) {
+        if (policy == QueryPolicy.EVENTUAL_CONSISTENCY) {
             return node.query(operation, policy, minCommitIndex, timeout);
         }
         Objects.requireNonNull(operation, "operation");

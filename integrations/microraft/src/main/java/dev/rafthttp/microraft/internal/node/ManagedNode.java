@@ -120,7 +120,7 @@ public final class ManagedNode {
         Restoration.checkCapacity(raft, loop.name());
         Random random = application.get(Random.class).orElseGet(Random::new);
         parts = new NodeParts(loop, host, budget, stateMachine, random, this::send);
-        checked = new CheckedNode(loop, parts, shared.usesLeaderLease());
+        checked = new CheckedNode(loop, parts);
     }
 
     /** Returns the node for the application. */

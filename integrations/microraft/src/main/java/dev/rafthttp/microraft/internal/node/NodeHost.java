@@ -15,14 +15,12 @@ public interface NodeHost {
      * The settings and resources that all nodes of a member share.
      *
      * @param rejections the exceptions with which the state machine rejects an operation
-     * @param usesLeaderLease whether leaders answer from a lease, and followers therefore rely on timers alone
      */
     record Shared(
             Codec codec,
             Timers timers,
             HeapBudget budget,
-            List<Class<? extends Exception>> rejections,
-            boolean usesLeaderLease) {}
+            List<Class<? extends Exception>> rejections) {}
 
     Shared shared();
 

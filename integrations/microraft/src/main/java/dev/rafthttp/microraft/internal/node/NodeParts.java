@@ -37,7 +37,6 @@ final class NodeParts {
     final Reads reads;
 
     private final NodeLoop loop;
-    private final boolean usesLeaderLease;
 
     /** Whether a call has timed out since the last pass. Set on any thread. */
     private final AtomicBoolean hasTimeouts = new AtomicBoolean();
@@ -51,7 +50,6 @@ final class NodeParts {
             BiConsumer<RaftEndpoint, NodeMessage> outbox) {
         this.loop = loop;
         this.budget = budget;
-        usesLeaderLease = host.shared().usesLeaderLease();
         operations = new Operations(loop, host);
         log = new RetainedLog(loop, budget);
         replication = new Replication(loop, host, log, budget, outbox);
@@ -192,10 +190,8 @@ final class NodeParts {
     void onDown(Predicate<RaftEndpoint> replicas) {
         onUnreachable(replicas);
         leader.onDown(replicas);
-        if (!usesLeaderLease) {
-            elections.onDown(replicas);
-            transfer.onDown(replicas);
-        }
+        elections.onDown(replicas);
+        transfer.onDown(replicas);
     }
 
     void beforeSnapshot() {

@@ -278,7 +278,7 @@ final class Replication implements Progress.Leader {
         outbox.accept(
                 follower,
                 entries.isEmpty()
-                        ? new NodeMessage.Heartbeat(append, true, !host.shared().usesLeaderLease())
+                        ? new NodeMessage.Heartbeat(append, true, true)
                         : new NodeMessage.Plain(append));
     }
 

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The wall time at the start, plus the elapsed monotonic time. MicroRaft measures its timeouts with its clock, so a
- * correction of the wall clock would otherwise postpone elections and extend leases. Immutable.
+ * correction of the wall clock would otherwise postpone elections. Immutable.
  */
 final class SteadyClock implements InstantSource {
     private final long startMillis = System.currentTimeMillis();
