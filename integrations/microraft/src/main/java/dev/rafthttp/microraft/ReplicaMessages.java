@@ -58,9 +58,10 @@ final class ReplicaMessages {
         }
         if (message instanceof NodeMessage.Heartbeat heartbeat) {
             Message raftpb = mapping.write(to, heartbeat.message());
+            // WIRE: a follower of version 0.3.0 forwards requests, and acts on a report, only with these two flags.
             MessageContext context = MessageContext.parseFrom(raftpb.getContext()).toBuilder()
-                    .setAcceptsForwarded(heartbeat.acceptsForwarded())
-                    .setConfirmsLeaseReads(heartbeat.confirmsLeaseReads())
+                    .setAcceptsForwarded(true)
+                    .setConfirmsLeaseReads(true)
                     .build();
             return raftpb.toBuilder().setContext(context.toByteString()).build();
         }
@@ -131,8 +132,7 @@ final class ReplicaMessages {
         RaftMessage message = mapping.read(raftpb);
         if (message instanceof AppendEntriesRequest append
                 && append.getLogEntries().isEmpty()) {
-            MessageContext context = MessageContext.parseFrom(raftpb.getContext());
-            return new NodeMessage.Heartbeat(append, context.getAcceptsForwarded(), context.getConfirmsLeaseReads());
+            return new NodeMessage.Heartbeat(append);
         }
         return message instanceof AppendEntriesFailureResponse rejection
                 ? new NodeMessage.Rejection(rejection, raftpb.getIndex())

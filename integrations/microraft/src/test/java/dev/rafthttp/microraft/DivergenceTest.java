@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.microraft.SimulatedCluster.Member;
-import dev.rafthttp.microraft.proto.MessageContext;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.Timeouts;
@@ -318,7 +317,7 @@ class DivergenceTest extends Simulation {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldTakeAllChunksFromOneMemberWhenLeaderOffersSeveralAndDies(boolean fromFollowers) {
+    void shouldTakeAllChunksFromOneMemberWhenLeaderDies(boolean fromFollowers) {
         cluster = new SimulatedCluster(5);
         cluster.config = RaftConfig.newBuilder()
                 .setCommitCountToTakeSnapshot(100)
@@ -331,17 +330,6 @@ class DivergenceTest extends Simulation {
                 Collections.shuffle(shuffled, new Random(id));
                 shuffled.forEach(chunks);
             }
-        };
-        // A leader of version 0.2.0 names its followers as sources.
-        cluster.rewriting = message -> {
-            if (message.getType() != MessageType.MsgSnap) {
-                return message;
-            }
-            MessageContext.Builder context = contextOf(message).toBuilder();
-            context.getOfferBuilder().addAllSnapshottedMembers(List.of(1L, 2L, 3L, 4L, 5L));
-            return message.toBuilder()
-                    .setContext(context.build().toByteString())
-                    .build();
         };
         Member leader = cluster.start();
         long id = cluster.followers().get(0).id;

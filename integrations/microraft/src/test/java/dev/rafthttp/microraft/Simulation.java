@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import dev.rafthttp.microraft.proto.MessageContext;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.raftpb.MessageType;
 import io.microraft.RaftConfig;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -39,20 +38,6 @@ abstract class Simulation {
                 () -> cluster.members().stream().allMatch(member -> member.state.words.size() >= words.size()));
         assertThat(cluster.members())
                 .allSatisfy(member -> assertThat(member.state.words).isEqualTo(words));
-    }
-
-    /** Makes every leader look like one of version 0.2.0. */
-    void removeAnnouncements() {
-        cluster.rewriting = message -> {
-            if (message.getType() != MessageType.MsgHeartbeat) {
-                return message;
-            }
-            MessageContext context = contextOf(message).toBuilder()
-                    .clearAcceptsForwarded()
-                    .clearConfirmsLeaseReads()
-                    .build();
-            return message.toBuilder().setContext(context.toByteString()).build();
-        };
     }
 
     static MessageContext contextOf(Message message) {

@@ -162,15 +162,13 @@ class WritesTest extends Simulation {
     }
 
     @Test
-    void shouldFailClearlyWhenLeaderIsOlder() {
-        removeAnnouncements();
+    void shouldSetFlagsThatPreviousVersionNeedsForForwardingAndFastFailover() {
         start();
 
-        assertThat(List.of(failureOf(follower.write("x")), failureOf(follower.read())))
-                .allSatisfy(failure -> assertThat(failure)
-                        .isInstanceOf(CannotReplicateException.class)
-                        .hasMessageContaining("leader " + leader.id + " runs a version that accepts no forwarded"));
-        assertThat(cluster.sent(MessageType.MsgProp)).isEmpty();
+        assertThat(cluster.sent(MessageType.MsgHeartbeat))
+                .isNotEmpty()
+                .map(Simulation::contextOf)
+                .allMatch(context -> context.getAcceptsForwarded() && context.getConfirmsLeaseReads());
     }
 
     @Test

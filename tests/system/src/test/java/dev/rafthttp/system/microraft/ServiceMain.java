@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member with all defaults, which executes the commands on its standard input. It uses only what version 0.2.0 has
+ * A member with all defaults, which executes the commands on its standard input. It uses only what the baseline has
  * too. The arguments are the directory, the ID, the number of groups or 0, the port, and the URLs of all members.
  */
 final class ServiceMain {

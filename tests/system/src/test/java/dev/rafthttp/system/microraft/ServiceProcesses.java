@@ -147,9 +147,7 @@ final class ServiceProcesses implements AutoCloseable {
         awaitCaughtUp();
         eventually().until(() -> {
             executeAtAll("transfer " + id);
-            // Until all follow the new leader, a member of version 0.2.0 may campaign and replace it.
-            BooleanSupplier leads = () -> status(id).led == Math.max(1, groups);
-            return leads.getAsBoolean() && areCaughtUp() && leads.getAsBoolean();
+            return status(id).led == Math.max(1, groups) && areCaughtUp();
         });
     }
 

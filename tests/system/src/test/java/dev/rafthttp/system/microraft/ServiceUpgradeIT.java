@@ -45,7 +45,7 @@ class ServiceUpgradeIT {
             service.start(2, baseline);
             service.awaitCaughtUp();
 
-            // The old followers replace the new leader by their timers.
+            // The old followers replace the new leader.
             service.kill(3);
             service.executeAtAll("write 100 5000");
             service.awaitWrites(1000);

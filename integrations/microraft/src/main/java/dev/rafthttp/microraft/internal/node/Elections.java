@@ -46,7 +46,6 @@ final class Elections {
     private final NodeLoop loop;
     private final RaftNodeImpl raft;
     private final RaftState state;
-    private final KnownLeader leader;
     private final Random random;
     private final BiConsumer<RaftEndpoint, NodeMessage> outbox;
     private final long timeoutNanos;
@@ -72,9 +71,8 @@ final class Elections {
 
     private long refusedNanos;
 
-    Elections(NodeLoop loop, KnownLeader leader, Random random, BiConsumer<RaftEndpoint, NodeMessage> outbox) {
+    Elections(NodeLoop loop, Random random, BiConsumer<RaftEndpoint, NodeMessage> outbox) {
         this.loop = loop;
-        this.leader = leader;
         this.random = random;
         this.outbox = outbox;
         raft = loop.raft();
@@ -125,7 +123,7 @@ final class Elections {
     void onDown(Predicate<RaftEndpoint> replicas) {
         // A candidate that has this node's vote may have won, and died before its first heartbeat.
         RaftEndpoint expected = state.leader() == null ? state.votedEndpoint() : state.leader();
-        if (expected == null || !replicas.test(expected) || !leader.confirmsLeaseReads()) {
+        if (expected == null || !replicas.test(expected)) {
             return;
         }
         isLeaderDown = true;

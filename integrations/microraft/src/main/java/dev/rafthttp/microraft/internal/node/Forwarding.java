@@ -4,7 +4,6 @@ import io.microraft.RaftEndpoint;
 import io.microraft.RaftRole;
 import io.microraft.impl.state.RaftState;
 import java.security.SecureRandom;
-import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -49,16 +48,6 @@ final class Forwarding {
         return replication.hasVoters(state.logReplicationQuorumSize(), Progress::isResponsive)
                 ? state.localEndpoint()
                 : null;
-    }
-
-    /** Fails the waiting calls if the leader would never respond to them. */
-    void failIfUnsupported(Collection<Call> waiting) {
-        if (leader.ignoresRequests()) {
-            String reason = "leader " + state.leader() + " runs a version that accepts no forwarded requests; send the"
-                    + " request to that member, or finish the upgrade";
-            waiting.forEach(call -> call.abort(reason, state.leader()));
-            waiting.clear();
-        }
     }
 
     void onRefused(int term) {

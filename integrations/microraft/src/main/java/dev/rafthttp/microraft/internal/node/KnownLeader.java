@@ -14,7 +14,6 @@ final class KnownLeader {
     private final NodeLoop loop;
     private final RaftState state;
 
-    private NodeMessage.@Nullable Heartbeat announcement;
     private boolean isDown;
     private long reachableNanos;
 
@@ -25,12 +24,9 @@ final class KnownLeader {
     }
 
     /** Must be called after the node has handled an append of its current leader. */
-    void onAppend(NodeMessage append) {
+    void onAppend() {
         isDown = false;
         reachableNanos = loop.now();
-        if (append instanceof NodeMessage.Heartbeat heartbeat) {
-            announcement = heartbeat;
-        }
     }
 
     void onUnreachable(Predicate<RaftEndpoint> replicas) {
@@ -48,29 +44,12 @@ final class KnownLeader {
         return leader != null && replicas.test(leader);
     }
 
-    private NodeMessage.@Nullable Heartbeat current() {
-        return announcement != null && announcement.message().getTerm() == state.term() ? announcement : null;
-    }
-
-    /** Returns whether the current leader, or the last one if there is none, does not rely on this node's timer. */
-    boolean confirmsLeaseReads() {
-        NodeMessage.Heartbeat heartbeat = state.leader() == null ? announcement : current();
-        return heartbeat != null && heartbeat.confirmsLeaseReads();
-    }
-
     /** Returns the leader if it should be sent requests now. */
     @Nullable RaftEndpoint forRequests() {
         if (loop.now() - reachableNanos < 0) {
             loop.wakeAt(reachableNanos);
             return null;
         }
-        NodeMessage.Heartbeat heartbeat = current();
-        return heartbeat != null && heartbeat.acceptsForwarded() && !isDown ? state.leader() : null;
-    }
-
-    /** Returns whether the leader is known to be of a version that would never respond to a request. */
-    boolean ignoresRequests() {
-        NodeMessage.Heartbeat heartbeat = current();
-        return heartbeat != null && !heartbeat.acceptsForwarded() && state.leader() != null;
+        return isDown ? null : state.leader();
     }
 }

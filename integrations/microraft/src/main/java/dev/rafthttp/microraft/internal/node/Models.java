@@ -5,7 +5,6 @@ import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.log.LogEntry;
 import io.microraft.model.log.SnapshotChunk;
 import io.microraft.model.log.SnapshotEntry;
-import io.microraft.model.message.InstallSnapshotRequest;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -47,23 +46,5 @@ final class Models {
     @SuppressWarnings("unchecked") // A snapshot's operation is its list of chunks.
     static List<SnapshotChunk> chunksOf(SnapshotEntry snapshot) {
         return SnapshotEntry.isNonInitial(snapshot) ? (List<SnapshotChunk>) snapshot.getOperation() : new ArrayList<>();
-    }
-
-    /** Returns a snapshot's offer or chunk as if only its sender had that snapshot. */
-    static InstallSnapshotRequest fromSenderOnly(InstallSnapshotRequest request) {
-        return FACTORY.createInstallSnapshotRequestBuilder()
-                .setGroupId(request.getGroupId())
-                .setSender(request.getSender())
-                .setTerm(request.getTerm())
-                .setSenderLeader(request.isSenderLeader())
-                .setSnapshotTerm(request.getSnapshotTerm())
-                .setSnapshotIndex(request.getSnapshotIndex())
-                .setTotalSnapshotChunkCount(request.getTotalSnapshotChunkCount())
-                .setSnapshotChunk(request.getSnapshotChunk())
-                .setSnapshottedMembers(List.of(request.getSender()))
-                .setGroupMembersView(request.getGroupMembersView())
-                .setQuerySequenceNumber(request.getQuerySequenceNumber())
-                .setFlowControlSequenceNumber(request.getFlowControlSequenceNumber())
-                .build();
     }
 }

@@ -16,11 +16,7 @@ public interface NodeHost {
      *
      * @param rejections the exceptions with which the state machine rejects an operation
      */
-    record Shared(
-            Codec codec,
-            Timers timers,
-            HeapBudget budget,
-            List<Class<? extends Exception>> rejections) {}
+    record Shared(Codec codec, Timers timers, HeapBudget budget, List<Class<? extends Exception>> rejections) {}
 
     Shared shared();
 

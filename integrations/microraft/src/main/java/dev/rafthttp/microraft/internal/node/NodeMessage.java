@@ -11,9 +11,8 @@ public sealed interface NodeMessage {
     /** One of MicroRaft's messages as it is. */
     record Plain(RaftMessage message) implements NodeMessage {}
 
-    /** An append without entries, with what its leader promises. A leader of version 0.2.0 promises nothing. */
-    record Heartbeat(AppendEntriesRequest message, boolean acceptsForwarded, boolean confirmsLeaseReads)
-            implements NodeMessage {}
+    /** An append without entries. */
+    record Heartbeat(AppendEntriesRequest message) implements NodeMessage {}
 
     /**
      * A rejected append.

@@ -55,7 +55,7 @@ final class NodeParts {
         replication = new Replication(loop, host, log, budget, outbox);
         rounds = new ReadRounds(loop, replication, log);
         leader = new KnownLeader(loop);
-        elections = new Elections(loop, leader, random, outbox);
+        elections = new Elections(loop, random, outbox);
         transfer = new LeadershipTransfer(loop, host, replication, outbox);
         catchUp = new CatchUp(loop);
         // Each has its own, so that refused writes do not make the reads wait.
@@ -105,9 +105,9 @@ final class NodeParts {
     void handle(NodeMessage message) {
         replication.refresh();
         if (message instanceof NodeMessage.Plain plain) {
-            handle(plain.message(), message);
+            handle(plain.message());
         } else if (message instanceof NodeMessage.Heartbeat heartbeat) {
-            handleAppend(heartbeat.message(), message);
+            handleAppend(heartbeat.message());
         } else if (message instanceof NodeMessage.Rejection rejection) {
             replication.onRejected(rejection.message(), rejection.hint());
         } else if (message instanceof NodeMessage.Request request) {
@@ -122,9 +122,9 @@ final class NodeParts {
         catchUp.update();
     }
 
-    private void handle(RaftMessage message, NodeMessage received) {
+    private void handle(RaftMessage message) {
         if (message instanceof AppendEntriesRequest append) {
-            handleAppend(append, received);
+            handleAppend(append);
         } else if (message instanceof AppendEntriesSuccessResponse response) {
             replication.onAccepted(response);
         } else if (message instanceof InstallSnapshotRequest snapshot) {
@@ -146,14 +146,14 @@ final class NodeParts {
         }
     }
 
-    private void handleAppend(AppendEntriesRequest append, NodeMessage received) {
+    private void handleAppend(AppendEntriesRequest append) {
         boolean isCurrent = append.getTerm() >= loop.state().term();
         if (isCurrent) {
             catchUp.beforeMessage(append);
         }
         new AppendEntriesRequestHandler(loop.raft(), append).run();
         if (isCurrent) {
-            leader.onAppend(received);
+            leader.onAppend();
             elections.onAppend();
             if (append.getLogEntries().isEmpty()) {
                 catchUp.reportIfLogWasLost(append);
@@ -162,13 +162,10 @@ final class NodeParts {
     }
 
     /**
-     * Takes chunks only from the leader, because two members may cut the same state differently. MicroRaft discards
-     * what it has collected when the term changes, so all chunks of a snapshot come from one member.
+     * A leader names only itself as the source, because two members may cut the same state differently. MicroRaft
+     * discards what it has collected when the term changes, so all chunks of a snapshot come from one member.
      */
     private void handleSnapshot(InstallSnapshotRequest snapshot) {
-        if (!snapshot.isSenderLeader()) {
-            return;
-        }
         if (snapshot.getTerm() >= loop.state().term()) {
             catchUp.beforeMessage(snapshot);
             SnapshotChunkCollector collector = loop.state().snapshotChunkCollector();
@@ -178,7 +175,7 @@ final class NodeParts {
                 collector.updateSnapshottedMembers(List.of(loop.state().localEndpoint()));
             }
         }
-        new InstallSnapshotRequestHandler(loop.raft(), Models.fromSenderOnly(snapshot)).run();
+        new InstallSnapshotRequestHandler(loop.raft(), snapshot).run();
     }
 
     void onUnreachable(Predicate<RaftEndpoint> replicas) {

@@ -56,7 +56,6 @@ final class Reads {
         retryOverdue();
         RaftEndpoint target = waiting.isEmpty() ? null : forwarding.target();
         if (target == null) {
-            forwarding.failIfUnsupported(waiting);
             return;
         }
         long id = forwarding.nextId();

@@ -163,7 +163,6 @@ final class Replication implements Progress.Leader {
         }
     }
 
-    /** Only a leader serves chunks. A follower of version 0.2.0 may ask others too, and then does without them. */
     void onChunkRequest(InstallSnapshotResponse request) {
         Follower follower = responder(request, request.getQuerySequenceNumber());
         if (follower != null) {
@@ -275,11 +274,7 @@ final class Replication implements Progress.Leader {
                 .setQuerySequenceNumber(entries.isEmpty() ? round : 0)
                 .setFlowControlSequenceNumber(number)
                 .build();
-        outbox.accept(
-                follower,
-                entries.isEmpty()
-                        ? new NodeMessage.Heartbeat(append, true, true)
-                        : new NodeMessage.Plain(append));
+        outbox.accept(follower, entries.isEmpty() ? new NodeMessage.Heartbeat(append) : new NodeMessage.Plain(append));
     }
 
     @Override

@@ -77,8 +77,9 @@ final class Writes {
         settle();
         RaftEndpoint target = waiting.isEmpty() ? null : forwarding.target();
         if (target == null) {
-            forwarding.failIfUnsupported(waiting);
-        } else if (target.equals(state.localEndpoint())) {
+            return;
+        }
+        if (target.equals(state.localEndpoint())) {
             appendWaiting();
         } else {
             forwardWaiting(target);

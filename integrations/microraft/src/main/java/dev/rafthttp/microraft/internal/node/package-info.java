@@ -17,7 +17,7 @@
  *     <td>It is given {@code Payload}s, which every replica decodes</td><td>Safety</td>
  *     <td>{@code DivergenceTest}</td></tr>
  * <tr><td>Takes the chunks of a snapshot from several members</td>
- *     <td>{@code NodeParts} takes them only from the leader</td><td>Safety</td><td>{@code DivergenceTest}</td></tr>
+ *     <td>{@code Replication} offers only the leader's</td><td>Safety</td><td>{@code DivergenceTest}</td></tr>
  * <tr><td>Overwrites the start of a restored log that exceeds its capacity</td>
  *     <td>{@code Restoration} refuses it</td><td>Safety</td><td>{@code ReplicaStorageTest}</td></tr>
  * <tr><td>Commits a term's first entry with half of an even number of voters</td>
