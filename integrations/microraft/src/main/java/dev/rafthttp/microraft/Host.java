@@ -76,7 +76,8 @@ final class Host implements RaftCallback {
                 new ContextLoaderCodec(operations),
                 Objects.requireNonNullElse(options.timers, threads),
                 new HeapBudget(options.heapBytes),
-                List.copyOf(options.rejections));
+                List.copyOf(options.rejections),
+                options.foundsWithMajority);
         link = links.build(new LinkOptions.Owner(this, this::transferLeadership, this::fail));
         limits = new MessageLimits(link.transport());
         problems = Optional.ofNullable(link.transport()).map(NodeProblems::of);

@@ -14,6 +14,7 @@ final class HostOptions {
     Consumer<RaftTransportException> onFailure = failure -> {};
     LongFunction<MemberId> memberOf = MemberId::new;
     int threads = 1;
+    boolean foundsWithMajority;
     final List<Class<? extends Exception>> rejections = new ArrayList<>();
 
     /** Tests replace the last two, in order to run on virtual time and to reach the limits with little data. */

@@ -188,9 +188,9 @@ public final class MicroRaftGroups implements AutoCloseable {
      *
      * @param group the unsigned, nonzero group ID
      * @param storage where the replica keeps its term, its vote and its log
-     * @param options sets the state machine, the local endpoint and the initial members, and may configure the node. A
-     *     restored state overrides the initial members. This method sets the group ID, transport and model
-     *     factory
+     * @param options sets the state machine, the local endpoint and the initial members, and may configure the node. The
+     *     initial members are the group's founders, also for a replica that joins later. A restored state overrides
+     *     them. This method sets the group ID, transport and model factory
      * @return a future that completes on the node's thread once the node has started. The node checks its
      *     operations like that of {@link MicroRaftMember#node}
      * @throws IllegalArgumentException if the group is 0, the local endpoint belongs to another member, the stored
@@ -495,6 +495,18 @@ public final class MicroRaftGroups implements AutoCloseable {
             for (Class<? extends Exception> type : types) {
                 options.rejections.add(Objects.requireNonNull(type, "type"));
             }
+            return this;
+        }
+
+        /**
+         * Lets a majority of a new group's founders elect its first leader, so that groups can be created while a member
+         * is down. By default, that election needs every founder.
+         *
+         * <p>The founders are then your responsibility. If two replicas that should join an existing group count
+         * themselves among three founders, they found a second group with the same ID, and it acknowledges writes.
+         */
+        public Builder foundWithMajority() {
+            options.foundsWithMajority = true;
             return this;
         }
 

@@ -46,6 +46,7 @@ final class Replica implements NodeHost {
     private final long group;
     private final ReplicaStorage storage;
     private final ReplicaMessages messages;
+    private final ReplicaProblems problems;
     private final NodeExecutor executor;
     private final ManagedNode node;
     private final @Nullable GroupPeers peers;
@@ -80,6 +81,7 @@ final class Replica implements NodeHost {
         this.peers = peers;
         Object groupId = group == Envelope.NO_GROUP ? host.cluster() : group;
         messages = new ReplicaMessages(groupId);
+        problems = new ReplicaProblems(host, group);
         executor = host.threads().newNodeExecutor();
         uploads = host.link()
                 .managed()
@@ -186,8 +188,8 @@ final class Replica implements NodeHost {
         } catch (Throwable failure) {
             unreadableIndex.set(index);
             String what = message.getType() == MessageType.MsgApp ? "entry " : "the snapshot at entry ";
-            host.setProblem(
-                    group,
+            setProblem(
+                    Problem.CODEC,
                     node.name() + " stays behind, because its codec cannot read " + what + index + ": " + failure);
             throw failure;
         }
@@ -195,7 +197,7 @@ final class Replica implements NodeHost {
 
     private void clearProblemIf(boolean isSolved) {
         if (isSolved && unreadableIndex.getAndSet(0) != 0) {
-            host.clearProblem(group);
+            setProblem(Problem.CODEC, null);
         }
     }
 
@@ -280,6 +282,11 @@ final class Replica implements NodeHost {
     @Override
     public boolean isThreadWanted() {
         return host.threads().hasBacklog();
+    }
+
+    @Override
+    public void setProblem(Problem kind, @Nullable String text) {
+        problems.set(kind, text);
     }
 
     @Override

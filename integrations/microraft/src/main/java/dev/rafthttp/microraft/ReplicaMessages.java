@@ -18,7 +18,7 @@ import java.util.List;
 
 /**
  * Converts a node's messages to raftpb and back. It adds to {@link RaftpbMapping} what MicroRaft's messages lack: a
- * leader's announcement, a rejection's hint, and forwarded requests. Operations and chunks stay encoded. Immutable.
+ * leader's founders, a rejection's hint, and forwarded requests. Operations and chunks stay encoded. Immutable.
  */
 final class ReplicaMessages {
     /** The codec for messages and stores that carry {@link Payload}s. */
@@ -62,6 +62,7 @@ final class ReplicaMessages {
             MessageContext context = MessageContext.parseFrom(raftpb.getContext()).toBuilder()
                     .setAcceptsForwarded(true)
                     .setConfirmsLeaseReads(true)
+                    .setFoundersDigest(heartbeat.foundersDigest())
                     .build();
             return raftpb.toBuilder().setContext(context.toByteString()).build();
         }
@@ -132,7 +133,8 @@ final class ReplicaMessages {
         RaftMessage message = mapping.read(raftpb);
         if (message instanceof AppendEntriesRequest append
                 && append.getLogEntries().isEmpty()) {
-            return new NodeMessage.Heartbeat(append);
+            return new NodeMessage.Heartbeat(
+                    append, MessageContext.parseFrom(raftpb.getContext()).getFoundersDigest());
         }
         return message instanceof AppendEntriesFailureResponse rejection
                 ? new NodeMessage.Rejection(rejection, raftpb.getIndex())

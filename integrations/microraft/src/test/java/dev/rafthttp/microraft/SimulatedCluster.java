@@ -97,10 +97,20 @@ final class SimulatedCluster implements AutoCloseable {
 
     /** Starts a new process, with the member's disk. */
     Member start(long id) {
-        Member member = new Member(id);
+        return start(id, founders);
+    }
+
+    /** Like {@link #start(long)}, with the founders that this member is told. */
+    Member start(long id, List<MemberEndpoint> itsFounders) {
+        Member member = new Member(id, itsFounders);
         members.put(id, member);
         member.inline(member.member::start);
         return member;
+    }
+
+    /** Gives a member that is not running an empty disk. */
+    void wipe(long id) {
+        stores.remove(id);
     }
 
     List<Member> members() {
@@ -227,7 +237,7 @@ final class SimulatedCluster implements AutoCloseable {
         private boolean isInline;
         private boolean isRunning;
 
-        private Member(long id) {
+        private Member(long id, List<MemberEndpoint> founders) {
             this.id = id;
             endpoint = MemberEndpoint.of(id);
             state = stateMachines.apply(id);

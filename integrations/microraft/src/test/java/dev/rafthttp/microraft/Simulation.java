@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import dev.rafthttp.microraft.proto.MessageContext;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import io.microraft.MembershipChangeMode;
 import io.microraft.RaftConfig;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -42,5 +44,26 @@ abstract class Simulation {
 
     static MessageContext contextOf(Message message) {
         return assertDoesNotThrow(() -> MessageContext.parseFrom(message.getContext()));
+    }
+
+    /** Asks a leader for a membership change, without waiting. */
+    static CompletableFuture<?> change(SimulatedCluster.Member leader, long id, MembershipChangeMode mode) {
+        return leader.node()
+                .changeMembership(
+                        MemberEndpoint.of(id),
+                        mode,
+                        leader.node().getCommittedMembers().getLogIndex());
+    }
+
+    /** Makes every leader look like one of version 0.3.0. */
+    void removeDigests() {
+        cluster.rewriting = message -> message.getType() != MessageType.MsgHeartbeat
+                ? message
+                : message.toBuilder()
+                        .setContext(contextOf(message).toBuilder()
+                                .clearFoundersDigest()
+                                .build()
+                                .toByteString())
+                        .build();
     }
 }

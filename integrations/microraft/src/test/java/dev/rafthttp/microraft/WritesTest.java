@@ -55,6 +55,7 @@ class WritesTest extends Simulation {
         cluster.runFor(Duration.ofSeconds(2));
 
         cluster.start(2);
+        cluster.start(3);
 
         assertThat(cluster.await(write)).isCompleted();
     }
@@ -65,6 +66,7 @@ class WritesTest extends Simulation {
                 .isInstanceOf(CannotReplicateException.class)
                 .hasMessageContainingAll("member 1", "5000 ms", "may be retried");
 
+        cluster.start(3);
         cluster.start(2).writeAll("w", 1);
 
         assertAllHave(List.of("w0"));

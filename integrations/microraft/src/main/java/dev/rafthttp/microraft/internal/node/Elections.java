@@ -22,8 +22,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a node campaigns, and runs the pre-vote in place of MicroRaft, which still casts and counts the real
- * votes. Nothing here affects safety. Confined to the node's executor.
+ * Decides when a node campaigns, and runs the pre-vote in place of MicroRaft, which still casts the real votes.
+ * Safety depends on two rules here: the first election needs all {@link Founders}, and a candidate that is no longer a
+ * voter does not count its own vote. Confined to the node's executor.
  *
  * <ul>
  *   <li>A follower whose leader is reported down stops protecting it, but forgets it only when a pre-vote succeeds. A
@@ -46,6 +47,7 @@ final class Elections {
     private final NodeLoop loop;
     private final RaftNodeImpl raft;
     private final RaftState state;
+    private final Founders founders;
     private final Random random;
     private final BiConsumer<RaftEndpoint, NodeMessage> outbox;
     private final long timeoutNanos;
@@ -71,8 +73,9 @@ final class Elections {
 
     private long refusedNanos;
 
-    Elections(NodeLoop loop, Random random, BiConsumer<RaftEndpoint, NodeMessage> outbox) {
+    Elections(NodeLoop loop, Founders founders, Random random, BiConsumer<RaftEndpoint, NodeMessage> outbox) {
         this.loop = loop;
+        this.founders = founders;
         this.random = random;
         this.outbox = outbox;
         raft = loop.raft();
@@ -171,7 +174,9 @@ final class Elections {
 
     private void campaign() {
         campaignIn(retryNanos());
-        attempts++;
+        if (attempts++ > 0) {
+            founders.onPreVoteExpired(preVotes);
+        }
         if (isVoter() && state.leaderElectionQuorumSize() == 1) {
             raft.toSingletonLeader();
             return;
@@ -237,7 +242,9 @@ final class Elections {
             }
         } else if (response.getTerm() == preVoteTerm && preVoteTerm == state.term() + 1) {
             preVotes.add(response.getSender());
-            if (preVotes.size() + (isVoter() ? 1 : 0) >= state.leaderElectionQuorumSize()) {
+            founders.onPreVoteGranted(response.getSender());
+            int needed = founders.areAllNeeded() ? state.votingMemberCount() : state.leaderElectionQuorumSize();
+            if (preVotes.size() + (isVoter() ? 1 : 0) >= needed) {
                 preVoteTerm = 0;
                 votes.clear();
                 raft.toCandidate(true);

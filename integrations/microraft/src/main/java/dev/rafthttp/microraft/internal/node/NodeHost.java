@@ -5,6 +5,7 @@ import io.microraft.report.RaftNodeReport;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** What a {@link ManagedNode} needs from its member. Thread-safe, and no method blocks. */
 public interface NodeHost {
@@ -15,8 +16,20 @@ public interface NodeHost {
      * The settings and resources that all nodes of a member share.
      *
      * @param rejections the exceptions with which the state machine rejects an operation
+     * @param foundsWithMajority whether a majority of the founders may elect the first leader
      */
-    record Shared(Codec codec, Timers timers, HeapBudget budget, List<Class<? extends Exception>> rejections) {}
+    record Shared(
+            Codec codec,
+            Timers timers,
+            HeapBudget budget,
+            List<Class<? extends Exception>> rejections,
+            boolean foundsWithMajority) {}
+
+    /** The kinds of problems that a running node can have at the same time. */
+    enum Problem {
+        CODEC,
+        FOUNDERS
+    }
 
     Shared shared();
 
@@ -36,6 +49,9 @@ public interface NodeHost {
 
     /** Returns whether another node is waiting for a thread. */
     boolean isThreadWanted();
+
+    /** Shows a problem in the status, or removes the one of that kind if the text is null. */
+    void setProblem(Problem kind, @Nullable String text);
 
     /** Receives each of MicroRaft's reports on the node's executor, before the application does. */
     void onReport(RaftNodeReport report);

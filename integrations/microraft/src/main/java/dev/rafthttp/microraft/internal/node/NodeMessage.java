@@ -11,8 +11,12 @@ public sealed interface NodeMessage {
     /** One of MicroRaft's messages as it is. */
     record Plain(RaftMessage message) implements NodeMessage {}
 
-    /** An append without entries. */
-    record Heartbeat(AppendEntriesRequest message) implements NodeMessage {}
+    /**
+     * An append without entries.
+     *
+     * @param foundersDigest identifies the leader's founders in a probe, and is otherwise 0
+     */
+    record Heartbeat(AppendEntriesRequest message, long foundersDigest) implements NodeMessage {}
 
     /**
      * A rejected append.

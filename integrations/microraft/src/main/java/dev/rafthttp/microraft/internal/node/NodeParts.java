@@ -37,6 +37,7 @@ final class NodeParts {
     final Reads reads;
 
     private final NodeLoop loop;
+    private final Founders founders;
 
     /** Whether a call has timed out since the last pass. Set on any thread. */
     private final AtomicBoolean hasTimeouts = new AtomicBoolean();
@@ -52,10 +53,11 @@ final class NodeParts {
         this.budget = budget;
         operations = new Operations(loop, host);
         log = new RetainedLog(loop, budget);
-        replication = new Replication(loop, host, log, budget, outbox);
+        founders = new Founders(loop, host);
+        replication = new Replication(loop, host, log, budget, founders.digest(), outbox);
         rounds = new ReadRounds(loop, replication, log);
         leader = new KnownLeader(loop);
-        elections = new Elections(loop, random, outbox);
+        elections = new Elections(loop, founders, random, outbox);
         transfer = new LeadershipTransfer(loop, host, replication, outbox);
         catchUp = new CatchUp(loop);
         // Each has its own, so that refused writes do not make the reads wait.
@@ -107,7 +109,9 @@ final class NodeParts {
         if (message instanceof NodeMessage.Plain plain) {
             handle(plain.message());
         } else if (message instanceof NodeMessage.Heartbeat heartbeat) {
-            handleAppend(heartbeat.message());
+            if (founders.admits(heartbeat)) {
+                handleAppend(heartbeat.message());
+            }
         } else if (message instanceof NodeMessage.Rejection rejection) {
             replication.onRejected(rejection.message(), rejection.hint());
         } else if (message instanceof NodeMessage.Request request) {
@@ -153,6 +157,7 @@ final class NodeParts {
         }
         new AppendEntriesRequestHandler(loop.raft(), append).run();
         if (isCurrent) {
+            founders.clearProblem();
             leader.onAppend();
             elections.onAppend();
             if (append.getLogEntries().isEmpty()) {
@@ -201,6 +206,7 @@ final class NodeParts {
         if (!hasFailed) {
             replication.sendFarewell();
         }
+        founders.clearProblem();
         rounds.onTermination();
         writes.onTermination(loop.name() + " has stopped");
         reads.onTermination(loop.name() + " has stopped");

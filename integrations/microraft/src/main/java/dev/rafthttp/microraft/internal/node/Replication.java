@@ -37,6 +37,7 @@ final class Replication implements Progress.Leader {
     private final NodeHost host;
     private final RetainedLog log;
     private final HeapBudget.Part budget;
+    private final long foundersDigest;
     private final BiConsumer<RaftEndpoint, NodeMessage> outbox;
     private final RaftNodeImpl raft;
     private final RaftState state;
@@ -54,11 +55,13 @@ final class Replication implements Progress.Leader {
             NodeHost host,
             RetainedLog log,
             HeapBudget.Part budget,
+            long foundersDigest,
             BiConsumer<RaftEndpoint, NodeMessage> outbox) {
         this.loop = loop;
         this.host = host;
         this.log = log;
         this.budget = budget;
+        this.foundersDigest = foundersDigest;
         this.outbox = outbox;
         raft = loop.raft();
         state = raft.state();
@@ -274,7 +277,11 @@ final class Replication implements Progress.Leader {
                 .setQuerySequenceNumber(entries.isEmpty() ? round : 0)
                 .setFlowControlSequenceNumber(number)
                 .build();
-        outbox.accept(follower, entries.isEmpty() ? new NodeMessage.Heartbeat(append) : new NodeMessage.Plain(append));
+        outbox.accept(
+                follower,
+                entries.isEmpty()
+                        ? new NodeMessage.Heartbeat(append, number > 0 ? foundersDigest : Founders.NO_DIGEST)
+                        : new NodeMessage.Plain(append));
     }
 
     @Override
