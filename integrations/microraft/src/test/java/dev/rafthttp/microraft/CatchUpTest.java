@@ -10,8 +10,6 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.microraft.fixture.FailingStore;
 import dev.rafthttp.microraft.fixture.NoOpStateMachine;
 import dev.rafthttp.microraft.fixture.RestoredStates;
-import dev.rafthttp.testkit.ExpectedErrors;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.Stubs;
 import dev.rafthttp.testkit.Timeouts;
 import io.microraft.RaftConfig;
@@ -124,27 +122,6 @@ class CatchUpTest {
         start(List.of(LOCAL), lastIndex);
 
         await().atMost(Timeouts.LONG).until(member::isCaughtUp);
-    }
-
-    @Test
-    @ExpectedErrors("its log was lost")
-    void shouldReportLostLogOnceWhenLeaderContinuesAfterItsEnd() throws Exception {
-        start(MEMBERS, 3);
-        try (LogLines log = LogLines.named("dev.rafthttp.microraft.internal.node.CatchUp")) {
-            AppendEntriesRequestBuilder probe = append(TERM, 9, 9).setFlowControlSequenceNumber(1);
-            assertThat(isCaughtUpAfter(probe.setCommitIndex(9))).isFalse();
-            assertThat(log.texts()).as("after a probe").isEmpty();
-
-            for (int i = 0; i < 2; i++) {
-                assertThat(isCaughtUpAfter(append(TERM, 9, 9).setCommitIndex(9)))
-                        .isFalse();
-            }
-
-            assertThat(log.texts())
-                    .singleElement()
-                    .asString()
-                    .contains("its log was lost: it acknowledged entry 9 to leader 2, but its log ends at 3");
-        }
     }
 
     private void start(List<MemberEndpoint> members, long lastIndex) {

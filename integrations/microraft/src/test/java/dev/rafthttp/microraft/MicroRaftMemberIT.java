@@ -19,7 +19,6 @@ import dev.rafthttp.microraft.fixture.Leaders;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.testkit.ExpectedErrors;
 import dev.rafthttp.testkit.FreeUrls;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.microraft.MembershipChangeMode;
 import io.microraft.Ordered;
@@ -325,7 +324,7 @@ class MicroRaftMemberIT {
     }
 
     @Test
-    @ExpectedErrors({"its log was lost", "Cannot decrement next index"})
+    @ExpectedErrors("is terminating after a fatal failure")
     void shouldCatchUpAfterRestartUnlessLogWasLost() throws IOException {
         start(1, 2, 3);
         lead(1);
@@ -334,20 +333,17 @@ class MicroRaftMemberIT {
         start(3);
         eventually().until(() -> running.values().stream().allMatch(MicroRaftMember::isCaughtUp));
 
-        try (LogLines log = LogLines.named("dev.rafthttp.microraft.internal.node.CatchUp")) {
-            // Repeat if there was an election, because a new leader refills the member.
-            eventually().until(() -> {
-                if (member(3).isCaughtUp()) {
-                    lead(1);
-                    assertReplicatedTo(3);
-                    stop(3);
-                    stores.remove(3);
-                    start(3);
-                }
-                return !log.texts().isEmpty();
-            });
-            assertThat(log.texts()).first().asString().contains("member 3 cannot catch up because its log was lost");
-        }
+        // Repeat if there was an election, because a new leader refills the member.
+        eventually().until(() -> {
+            if (member(3).isCaughtUp()) {
+                lead(1);
+                assertReplicatedTo(3);
+                stop(3);
+                stores.remove(3);
+                start(3);
+            }
+            return node(3).getStatus() == RaftNodeStatus.TERMINATED;
+        });
     }
 
     private MicroRaftMember member(int id) {

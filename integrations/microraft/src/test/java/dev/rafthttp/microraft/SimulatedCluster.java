@@ -322,8 +322,11 @@ final class SimulatedCluster implements AutoCloseable {
         /** Runs the node's tasks at once, because the action waits for them. */
         private void inline(Runnable action) {
             isInline = true;
-            action.run();
-            isInline = isKilled;
+            try {
+                action.run();
+            } finally {
+                isInline = isKilled;
+            }
         }
 
         private void runTasks() {

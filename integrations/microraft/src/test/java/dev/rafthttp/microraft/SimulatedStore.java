@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
 import java.util.TreeMap;
@@ -39,6 +40,7 @@ final class SimulatedStore implements SharedStore<OperationCodec> {
             new DefaultRaftModelFactory().createRaftTermPersistentStateBuilder().build();
     private SnapshotEntry snapshot;
     private Log current;
+    private String lossOfLog;
 
     boolean isContended;
     int syncs;
@@ -57,6 +59,11 @@ final class SimulatedStore implements SharedStore<OperationCodec> {
         unsynced.clear();
         sync = CompletableFuture.completedFuture(null);
         current = null;
+    }
+
+    /** Returns the disk to how a copy had it that lacks the entries from an index on. */
+    void loseEntriesFrom(long index) {
+        entries.tailMap(index, true).clear();
     }
 
     long snapshotIndex() {
@@ -200,6 +207,17 @@ final class SimulatedStore implements SharedStore<OperationCodec> {
         @Override
         public CompletableFuture<IOException> failure() {
             return new CompletableFuture<>();
+        }
+
+        @Override
+        public Optional<String> lossOfLog() {
+            return Optional.ofNullable(lossOfLog);
+        }
+
+        @Override
+        public void persistAndFlushLossOfLog(String evidence) {
+            write(() -> lossOfLog = evidence);
+            flush();
         }
 
         @Override

@@ -25,8 +25,8 @@ final class Keys {
     static final byte[] BATCH_COUNT = {0, 0};
 
     /**
-     * Marks a deleted replica, whose ID takes the place of the log index. It lies outside {@link #ofGroup}, so version
-     * 0.2 ignores it, and keeps it for a later upgrade.
+     * Marks a deleted replica, whose ID takes the place of the log index. It lies outside {@link #ofGroup}, so it
+     * outlives the replica's data.
      */
     static final byte TOMBSTONE = 0;
 
@@ -36,6 +36,9 @@ final class Keys {
     static final byte SNAPSHOT = 4;
     static final byte CHUNK = 5;
     static final byte ENTRY = 6;
+
+    /** Marks a replica that lacks an entry that it has acknowledged. Version 0.3 ignores it. */
+    static final byte LOSS = 7;
 
     private static final int INDEX_OFFSET = Long.BYTES + 1;
     private static final int PIECE_OFFSET = INDEX_OFFSET + Long.BYTES + Integer.BYTES;

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code SNAPSHOT}: the index (8), term (4), chunk count (4) and member list of the complete snapshot.
  *   <li>{@code CHUNK}: what the codec produces.
  *   <li>{@code ENTRY}: a raftpb {@code Entry}.
+ *   <li>{@code LOSS}: the evidence, as a sentence in UTF-8.
  * </ul>
  */
 final class ReplicaFormat {

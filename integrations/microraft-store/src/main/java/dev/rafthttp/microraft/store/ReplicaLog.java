@@ -13,10 +13,12 @@ import io.microraft.model.persistence.RaftEndpointPersistentState;
 import io.microraft.model.persistence.RaftTermPersistentState;
 import io.microraft.persistence.RestoredRaftState;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -51,6 +53,7 @@ final class ReplicaLog implements SharedStore.Log {
     /** The batch with the last write. */
     private BatchWriter.@Nullable Batch last;
 
+    private Optional<String> lossOfLog = Optional.empty();
     private boolean isClosed;
 
     private record IncompleteSnapshot(ByteString description, int term, int chunkCount, BitSet chunks) {}
@@ -69,6 +72,8 @@ final class ReplicaLog implements SharedStore.Log {
         // The group's previous replica may have left writes behind.
         writer.syncAll();
         RestoredRaftState state = new ReplicaReader(database, group, format).read();
+        lossOfLog = Optional.ofNullable(database.get(Keys.of(group, Keys.LOSS)))
+                .map(evidence -> new String(evidence, StandardCharsets.UTF_8));
         SnapshotEntry snapshot = state.getSnapshotEntry();
         snapshotIndex = snapshot == null ? 0 : snapshot.getIndex();
         truncatedIndex = snapshotIndex;
@@ -93,6 +98,17 @@ final class ReplicaLog implements SharedStore.Log {
                     + (group == Envelope.NO_GROUP ? "" : " of group " + Long.toUnsignedString(group))
                     + ": it was deleted from this store, and has forgotten its votes; use a new replica ID");
         }
+    }
+
+    @Override
+    public Optional<String> lossOfLog() {
+        return lossOfLog;
+    }
+
+    @Override
+    public void persistAndFlushLossOfLog(String evidence) throws IOException {
+        put(Keys.of(group, Keys.LOSS), ByteString.copyFromUtf8(evidence));
+        flush();
     }
 
     @SuppressWarnings("unchecked") // A snapshot's operation is its list of chunks.

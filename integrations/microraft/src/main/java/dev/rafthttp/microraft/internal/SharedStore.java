@@ -8,6 +8,7 @@ import io.microraft.model.persistence.RaftTermPersistentState;
 import io.microraft.persistence.RaftStore;
 import io.microraft.persistence.RestoredRaftState;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,12 @@ public interface SharedStore<C> {
          * @throws IllegalArgumentException if a replica of this group with the same ID was deleted from the store
          */
         void checkReplica(RaftEndpoint local);
+
+        /** Returns the evidence that this replica's log is incomplete, if an earlier process has stored any. */
+        Optional<String> lossOfLog();
+
+        /** Stores the evidence for {@link #lossOfLog}. Only deleting the replica removes it. */
+        void persistAndFlushLossOfLog(String evidence) throws IOException;
 
         /** Like {@link #persistAndFlushTerm}, but leaves the flush to the caller. */
         void persistTerm(RaftTermPersistentState state) throws IOException;

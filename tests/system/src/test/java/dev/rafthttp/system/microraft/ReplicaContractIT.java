@@ -92,8 +92,8 @@ class ReplicaContractIT extends ReplicaFixture {
     }
 
     @Test
-    @ExpectedErrors({"its log was lost", "rejected member", "removed from the cluster"})
-    void shouldReportAndReplaceMemberWhenItsDiskIsLost() {
+    @ExpectedErrors({"is terminating after a fatal failure", "rejected member", "removed from the cluster"})
+    void shouldStopAndReplaceMemberWhenItsDiskIsLost() {
         startFounders();
         write("before");
         awaitApplied(3, List.of("before"));
@@ -101,14 +101,13 @@ class ReplicaContractIT extends ReplicaFixture {
         stop(3);
         loseDisk(3);
 
-        try (LogLines log = LogLines.named("dev.rafthttp.microraft.internal.node.CatchUp")) {
-            start(3);
-            eventually().until(() -> !log.texts().isEmpty());
-
-            assertThat(log.texts().get(0)).contains("cannot catch up because its log was lost");
-            assertThat(member(3).caughtUp().getAsBoolean()).isFalse();
-        }
+        start(3);
+        eventually()
+                .untilAsserted(() -> assertThat(get(3, "/v1/status").body()).contains("its log was lost"));
+        assertThat(member(3).node().getStatus()).isEqualTo(RaftNodeStatus.TERMINATED);
         stop(3);
+        assertThatThrownBy(() -> start(3)).hasMessageContaining("its log was lost");
+
         remove(3);
         add(4);
 

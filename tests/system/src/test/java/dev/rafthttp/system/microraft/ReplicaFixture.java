@@ -180,6 +180,7 @@ abstract class ReplicaFixture extends SidecarFixture {
         Journal journal = new Journal();
         onNewJournal.accept(journal);
         MicroRaftGroups groups = builder.build(codec);
+        running.add(0, groups);
         RaftNode node = groups.add(
                         GROUP,
                         storage(id),

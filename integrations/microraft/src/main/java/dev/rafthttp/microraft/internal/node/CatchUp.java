@@ -6,16 +6,12 @@ import io.microraft.impl.state.RaftState;
 import io.microraft.model.message.AppendEntriesRequest;
 import io.microraft.model.message.RaftMessage;
 import io.microraft.report.RaftTerm;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Tracks whether a node has applied what its leader had committed when they made contact, and logs an error if it
- * cannot because its log was lost. Confined to the node's executor, except for {@link #isDone}.
+ * Tracks whether a node has applied what its leader had committed when they made contact. Confined to the
+ * node's executor, except for {@link #isDone}.
  */
 final class CatchUp {
-    private static final Logger LOG = LoggerFactory.getLogger(CatchUp.class);
-
     /** The commit index of a leader that has only offered a snapshot so far. */
     private static final long UNKNOWN = Long.MAX_VALUE;
 
@@ -34,9 +30,6 @@ final class CatchUp {
 
     /** The term of the goal once it is reached. */
     private volatile int reachedTerm = NO_TERM;
-
-    /** The last term in which the loss of the log was reported. */
-    private int reportedTerm;
 
     CatchUp(NodeLoop loop) {
         this.loop = loop;
@@ -72,22 +65,5 @@ final class CatchUp {
     private int termAt(long index) {
         RaftLog log = state.log();
         return (index == log.snapshotIndex() ? log.snapshotEntry() : log.getLogEntry(index)).getTerm();
-    }
-
-    /** A heartbeat names an entry that this node has acknowledged, unless it is a probe with a flow control number. */
-    void reportIfLogWasLost(AppendEntriesRequest heartbeat) {
-        long lastIndex = state.log().lastLogOrSnapshotIndex();
-        if (heartbeat.getFlowControlSequenceNumber() <= 0
-                && heartbeat.getPreviousLogIndex() > lastIndex
-                && reportedTerm != state.term()) {
-            reportedTerm = state.term();
-            LOG.error(
-                    "{} cannot catch up because its log was lost: it acknowledged entry {} to leader {}, but its"
-                            + " log ends at {}; restart it with its original store, or replace it under a new ID",
-                    loop.name(),
-                    heartbeat.getPreviousLogIndex(),
-                    heartbeat.getSender(),
-                    lastIndex);
-        }
     }
 }

@@ -96,7 +96,8 @@ public final class ManagedNode {
         budget = shared.budget().new Part();
         readBudget = shared.budget().new Part();
         inbox = new Inbox(loop, budget);
-        barrier = storage instanceof SharedStore.Log log ? new SyncBarrier(log, hooks) : null;
+        SharedStore.Log sharedLog = storage instanceof SharedStore.Log log ? log : null;
+        barrier = sharedLog == null ? null : new SyncBarrier(sharedLog, hooks);
         Codec storeCodec = barrier == null ? shared.codec() : null;
         store = storage == null ? null : new GuardedStore(barrier == null ? storage : barrier, loop, storeCodec);
         if (store != null) {
@@ -119,7 +120,7 @@ public final class ManagedNode {
         loop.attach(raft);
         Restoration.checkCapacity(raft, loop.name());
         Random random = application.get(Random.class).orElseGet(Random::new);
-        parts = new NodeParts(loop, host, budget, stateMachine, random, this::send);
+        parts = new NodeParts(loop, host, budget, new LostLog(loop, sharedLog), stateMachine, random, this::send);
         checked = new CheckedNode(loop, parts);
     }
 
@@ -413,6 +414,7 @@ public final class ManagedNode {
         @Override
         public void onRaftNodeStart() {
             Lifecycles.of(listener).onRaftNodeStart();
+            parts.lostLog.checkStore();
         }
 
         @Override

@@ -35,6 +35,7 @@ final class NodeParts {
     final CatchUp catchUp;
     final Writes writes;
     final Reads reads;
+    final LostLog lostLog;
 
     private final NodeLoop loop;
     private final Founders founders;
@@ -46,11 +47,13 @@ final class NodeParts {
             NodeLoop loop,
             NodeHost host,
             HeapBudget.Part budget,
+            LostLog lostLog,
             StateMachine stateMachine,
             Random random,
             BiConsumer<RaftEndpoint, NodeMessage> outbox) {
         this.loop = loop;
         this.budget = budget;
+        this.lostLog = lostLog;
         operations = new Operations(loop, host);
         log = new RetainedLog(loop, budget);
         founders = new Founders(loop, host);
@@ -109,6 +112,7 @@ final class NodeParts {
         if (message instanceof NodeMessage.Plain plain) {
             handle(plain.message());
         } else if (message instanceof NodeMessage.Heartbeat heartbeat) {
+            lostLog.check(heartbeat.message());
             if (founders.admits(heartbeat)) {
                 handleAppend(heartbeat.message());
             }
@@ -160,9 +164,6 @@ final class NodeParts {
             founders.clearProblem();
             leader.onAppend();
             elections.onAppend();
-            if (append.getLogEntries().isEmpty()) {
-                catchUp.reportIfLogWasLost(append);
-            }
         }
     }
 

@@ -31,7 +31,7 @@ final class Progress {
     }
 
     private static final long STEADY_APPEND = 0;
-    private static final long HEARTBEAT = -1;
+    static final long HEARTBEAT = -1;
 
     /** A larger append would keep the follower from working on it while the rest is still in transit. */
     private static final long MAX_APPEND_BYTES = 2 << 20;
@@ -206,7 +206,8 @@ final class Progress {
         if (state == State.SNAPSHOT) {
             leader.sendSnapshot(follower, transfer == null ? leader.snapshot() : transfer.snapshot(), null, number);
         } else if (state == State.PROBE) {
-            sendEmpty(sent, number, now);
+            // Every follower accepts the previous index 0, and responds with its commit index.
+            sendEmpty(sent < log.baseIndex() ? 0 : sent, number, now);
             timeout = probeTimeout(unansweredProbes++);
         } else {
             sendEntries(number, now);
@@ -252,7 +253,10 @@ final class Progress {
         leader.sendAppend(follower, previous, entries, flowControlNumber);
     }
 
-    /** A heartbeat overtakes the appends, so it may name only an entry that the follower has acknowledged. */
+    /**
+     * A heartbeat overtakes the appends, so it may name only an entry that the follower has acknowledged. A follower
+     * that lacks this entry stops; see {@link LostLog}.
+     */
     private void sendHeartbeatIfDue(long now, boolean hasSentEntries) {
         if (isHeartbeatDue || isRoundDue(now) || (!hasSentEntries && isCommitDue(now))) {
             sendHeartbeat(now);
@@ -289,7 +293,6 @@ final class Progress {
         return false;
     }
 
-    /** Every follower accepts the previous index 0, and responds with its commit index. */
     private void sendEmpty(long previous, long flowControlNumber, long now) {
         isHeartbeatDue = false;
         if (leader.round() > sentRound && rounds.size() < MAX_IN_FLIGHT) {
@@ -297,7 +300,7 @@ final class Progress {
             lastRoundNanos = now;
         }
         sentRound = leader.round();
-        leader.sendAppend(follower, previous < log.baseIndex() ? 0 : previous, List.of(), flowControlNumber);
+        leader.sendAppend(follower, previous, List.of(), flowControlNumber);
     }
 
     private long probeTimeout(int attempts) {
@@ -428,6 +431,8 @@ final class Progress {
     private void onProbeAccepted() {
         boolean isComplete = state == State.RECOVER ? match >= sent : !hasSentAny;
         isResponsive = true;
+        // A probe from index 0 has not verified that the follower still has what it acknowledged, so a heartbeat must.
+        isHeartbeatDue |= match > 0 && match < log.baseIndex();
         if (isComplete || match == log.lastIndex()) {
             enter(State.REPLICATE);
         } else if (state == State.PROBE || match > inFlight.element().previous) {
@@ -450,7 +455,7 @@ final class Progress {
         }
         isResponsive = true;
         if (previous <= match) {
-            // The follower has lost its log, and with it its votes, so it must stay behind. A heartbeat shows it that.
+            // The follower has lost its log, and with it its votes, so it must stop. A heartbeat shows it that.
             isHeartbeatDue = true;
         } else if (state == State.PROBE) {
             sent = Math.max(match, hint > 0 ? Math.min(hint, previous - 1) : previous - 1);

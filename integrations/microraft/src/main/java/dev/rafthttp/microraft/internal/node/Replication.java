@@ -271,7 +271,8 @@ final class Replication implements Progress.Leader {
                 .setSender(raft.getLocalEndpoint())
                 .setTerm(term)
                 .setPreviousLogIndex(previous)
-                .setPreviousLogTerm(previous == 0 ? 0 : log.termAt(previous))
+                // Only a heartbeat can name an entry that has left the log. A rejection of it is ignored.
+                .setPreviousLogTerm(previous < log.baseIndex() ? 0 : log.termAt(previous))
                 .setCommitIndex(state.commitIndex())
                 .setLogEntries(entries)
                 .setQuerySequenceNumber(entries.isEmpty() ? round : 0)

@@ -26,6 +26,8 @@
  *     <td>{@code Elections} counts only voters</td><td>Safety</td><td>{@code ElectionsTest}</td></tr>
  * <tr><td>Lets any majority of the initial members found a group</td>
  *     <td>{@code Founders} requires all, and the leader's</td><td>Safety</td><td>{@code FoundersTest}</td></tr>
+ * <tr><td>Lets a replica vote although its log was lost</td>
+ *     <td>{@code LostLog} stops it</td><td>Safety</td><td>{@code LostLogTest}</td></tr>
  * <tr><td>Measures timeouts with the wall clock, and trusts a lease</td>
  *     <td>{@code SteadyClock}; {@code CheckedNode} confirms each such query</td><td>Safety</td>
  *     <td>{@code ReadsTest}</td></tr>
