@@ -114,6 +114,7 @@ class LeadershipTransferTest extends Simulation {
     @Test
     void shouldKeepLeaderDuringMembershipChange() {
         leader.node().changeMembership(cluster.followers().get(0).endpoint, MembershipChangeMode.REMOVE_MEMBER, 0);
+        cluster.runUntil(() -> leader.node().getEffectiveMembers().getLogIndex() > 0);
 
         assertThat(cluster.await(leader.member.transferLeadership())).isCompleted();
 

@@ -7,6 +7,7 @@ import io.microraft.MembershipChangeMode;
 import io.microraft.Ordered;
 import io.microraft.QueryPolicy;
 import io.microraft.RaftConfig;
+import io.microraft.RaftEndpoint;
 import io.microraft.exception.CannotReplicateException;
 import io.microraft.exception.IndeterminateStateException;
 import io.microraft.report.RaftGroupMembers;
@@ -161,18 +162,18 @@ class LinearizabilityTest extends Simulation {
 
     private void changeMembership(Member leader, int voters) {
         RaftGroupMembers members = leader.node().getCommittedMembers();
+        Optional<RaftEndpoint> learner = members.getMembers().stream()
+                .filter(member -> !members.getVotingMembers().contains(member))
+                .findAny();
         if (members.getVotingMembers().size() > voters) {
-            leader.node()
-                    .changeMembership(
-                            any(List.copyOf(members.getVotingMembers())),
-                            MembershipChangeMode.REMOVE_MEMBER,
-                            members.getLogIndex());
+            change(
+                    leader,
+                    MemberEndpoint.idOf(any(List.copyOf(members.getVotingMembers()))),
+                    MembershipChangeMode.REMOVE_MEMBER);
+        } else if (learner.isPresent()) {
+            change(leader, MemberEndpoint.idOf(learner.get()), MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER);
         } else {
-            leader.node()
-                    .changeMembership(
-                            cluster.start(++lastId).endpoint,
-                            MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER,
-                            members.getLogIndex());
+            change(leader, cluster.start(++lastId).id, MembershipChangeMode.ADD_LEARNER);
         }
     }
 

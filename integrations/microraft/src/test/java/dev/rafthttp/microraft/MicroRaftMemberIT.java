@@ -118,6 +118,7 @@ class MicroRaftMemberIT {
         start(1, 2, 3, 4);
         assertReplicatedTo(3);
         stop(3);
+        change(endpoint(4), ADD_LEARNER);
         change(endpoint(4), ADD_OR_PROMOTE_TO_FOLLOWER);
         lead(4);
         for (int i = 0; bySnapshot && i < 60; i++) {
@@ -137,12 +138,13 @@ class MicroRaftMemberIT {
     @Test
     void shouldKeepVerifiedUrlOfLeaderWhenLogHasItsFormerOne() throws IOException {
         start(1, 2, 3, 4);
-        change(MemberEndpoint.of(4, FreeUrls.next().toString()), ADD_OR_PROMOTE_TO_FOLLOWER);
+        change(MemberEndpoint.of(4, FreeUrls.next().toString()), ADD_LEARNER);
         for (int id : List.of(1, 2, 3)) {
             JettyRaftTransport transport = member(id).transport();
             eventually().until(() -> transport.status().peers().size() == 3);
             transport.updatePeer(endpoint(4).id(), endpoint(4).urls());
         }
+        change(MemberEndpoint.of(4), ADD_OR_PROMOTE_TO_FOLLOWER);
         lead(4);
 
         start(5);

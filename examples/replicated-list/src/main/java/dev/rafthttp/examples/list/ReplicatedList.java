@@ -103,13 +103,20 @@ public final class ReplicatedList {
     }
 
     private static boolean add(RaftNode leader, MemberEndpoint member) {
-        if (leader.getCommittedMembers().getMembers().contains(member)) {
+        if (leader.getCommittedMembers().getVotingMembers().contains(member)) {
             return false;
         }
-        long version = leader.getCommittedMembers().getLogIndex();
-        leader.changeMembership(member, MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER, version)
-                .join();
+        if (!leader.getCommittedMembers().getMembers().contains(member)) {
+            change(leader, member, MembershipChangeMode.ADD_LEARNER);
+        }
+        // The leader waits a few seconds for the learner to catch up.
+        change(leader, member, MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER);
         return true;
+    }
+
+    private static void change(RaftNode leader, MemberEndpoint member, MembershipChangeMode mode) {
+        leader.changeMembership(member, mode, leader.getCommittedMembers().getLogIndex())
+                .join();
     }
 
     /**

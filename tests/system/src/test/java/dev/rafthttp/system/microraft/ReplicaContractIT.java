@@ -102,8 +102,7 @@ class ReplicaContractIT extends ReplicaFixture {
         loseDisk(3);
 
         start(3);
-        eventually()
-                .untilAsserted(() -> assertThat(get(3, "/v1/status").body()).contains("its log was lost"));
+        eventually().untilAsserted(() -> assertThat(get(3, "/v1/status").body()).contains("its log was lost"));
         assertThat(member(3).node().getStatus()).isEqualTo(RaftNodeStatus.TERMINATED);
         stop(3);
         assertThatThrownBy(() -> start(3)).hasMessageContaining("its log was lost");

@@ -145,7 +145,12 @@ final class CheckedNode implements RaftNode {
     @Override
     public CompletableFuture<Ordered<RaftGroupMembers>> changeMembership(
             RaftEndpoint endpoint, MembershipChangeMode mode, long expectedCommitIndex) {
-        return node.changeMembership(endpoint, mode, expectedCommitIndex);
+        Objects.requireNonNull(endpoint, "endpoint");
+        Objects.requireNonNull(mode, "mode");
+        OrderedFuture<RaftGroupMembers> future = new OrderedFuture<>();
+        MembershipChanges.Change change = new MembershipChanges.Change(endpoint, mode, expectedCommitIndex, future);
+        loop.post(() -> parts.changes.add(change), () -> future.fail(notRunning()));
+        return future;
     }
 
     @Override

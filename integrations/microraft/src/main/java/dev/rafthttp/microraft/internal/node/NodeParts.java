@@ -32,6 +32,7 @@ final class NodeParts {
     final KnownLeader leader;
     final Elections elections;
     final LeadershipTransfer transfer;
+    final MembershipChanges changes;
     final CatchUp catchUp;
     final Writes writes;
     final Reads reads;
@@ -62,6 +63,7 @@ final class NodeParts {
         leader = new KnownLeader(loop);
         elections = new Elections(loop, founders, random, outbox);
         transfer = new LeadershipTransfer(loop, host, replication, outbox);
+        changes = new MembershipChanges(loop, replication);
         catchUp = new CatchUp(loop);
         // Each has its own, so that refused writes do not make the reads wait.
         writes = new Writes(loop, new Forwarding(loop, leader, replication, host), operations, log, budget);
@@ -75,6 +77,7 @@ final class NodeParts {
             reads.purge();
         }
         elections.advance();
+        changes.advance();
         if (refresh()) {
             writes.advance();
         }
@@ -140,12 +143,13 @@ final class NodeParts {
         } else if (message instanceof InstallSnapshotResponse request) {
             replication.onChunkRequest(request);
         } else if (message instanceof PreVoteRequest request) {
-            replication.forEach(request.getSender()::equals, Progress::onCampaign);
+            // A follower that campaigns has restarted or was misled by a report, so it should hear from its leader.
+            replication.forEach(request.getSender()::equals, Progress::contactNow);
             elections.onPreVoteRequest(request);
         } else if (message instanceof PreVoteResponse response) {
             elections.onPreVoteResponse(response);
         } else if (message instanceof VoteRequest request) {
-            replication.forEach(request.getSender()::equals, Progress::onCampaign);
+            replication.forEach(request.getSender()::equals, Progress::contactNow);
             elections.onVoteRequest(request);
         } else if (message instanceof VoteResponse response) {
             elections.onVoteResponse(response);
@@ -208,6 +212,7 @@ final class NodeParts {
             replication.sendFarewell();
         }
         founders.clearProblem();
+        changes.onTermination();
         rounds.onTermination();
         writes.onTermination(loop.name() + " has stopped");
         reads.onTermination(loop.name() + " has stopped");

@@ -358,8 +358,8 @@ final class Progress {
         awaitedCommit = Math.max(awaitedCommit, index);
     }
 
-    /** A follower that campaigns has restarted or was misled by a report, so it should hear from its leader now. */
-    void onCampaign() {
+    /** Sends a heartbeat or a probe in the next pass, without waiting for a timer. */
+    void contactNow() {
         isHeartbeatDue = true;
         isWaiting &= isResponsive;
     }

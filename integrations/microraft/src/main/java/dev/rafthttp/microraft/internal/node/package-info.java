@@ -33,6 +33,8 @@
  *     <td>{@code ReadsTest}</td></tr>
  * <tr><td>Fails at every start after a crash between a snapshot and the role that it implies</td>
  *     <td>{@code Restoration} derives the role</td><td>Liveness</td><td>{@code ReplicaStorageTest}</td></tr>
+ * <tr><td>Appends a membership whose voters have no working majority</td>
+ *     <td>{@code MembershipChanges} asks them first</td><td>Liveness</td><td>{@code MembershipChangesTest}</td></tr>
  * <tr><td>Appends operations that no follower can receive</td>
  *     <td>{@code Operations} refuses them</td><td>Liveness</td><td>{@code ReplicaContractIT}</td></tr>
  * <tr><td>Limits its log by a count, and its queue not at all</td>
