@@ -346,4 +346,41 @@ class DivergenceTest extends Simulation {
         cluster.leader();
         assertThat(returning.state.words).containsExactlyInAnyOrderElementsOf(leader.state.words);
     }
+
+    @Test
+    void shouldKeepOwnSnapshotWhenPartOfLeadersAtSameIndexHadArrived() {
+        snapshotEvery(20);
+        Member leader = cluster.start();
+        Member slow = cluster.followers().get(0);
+        Member next = cluster.followers().get(1);
+        leader.writeAll("a", 18);
+        cluster.runFor(Duration.ofSeconds(1));
+        slow.kill();
+        leader.writeAll("b", 3);
+        cluster.runFor(Duration.ofSeconds(1));
+        // After a restart, the leader lacks the entries before its snapshot. Only the first chunk arrives.
+        cluster.losing = message -> (message.getType() == MessageType.MsgPreVote && message.getFrom() != leader.id)
+                || (message.getType() == MessageType.MsgSnap
+                        && contextOf(message).getOffer().getChunkIndex() > 0);
+        leader.kill();
+        cluster.start(leader.id);
+        cluster.leader();
+        Member returned = cluster.start(slow.id);
+        cluster.runFor(Duration.ofSeconds(1));
+        assertThat(returned.store.snapshotIndex()).isZero();
+
+        // The next leader still has them.
+        cluster.await(cluster.member(leader.id).node().transferLeadership(next.endpoint));
+        cluster.runUntil(() -> returned.store.snapshotIndex() == 20);
+        assertThat(returned.state.installs).isZero();
+        cluster.losing = SimulatedCluster.touching(returned);
+        next.writeAll("c", 50);
+        cluster.runFor(Duration.ofSeconds(3));
+        next.reportUnreachable(returned);
+        cluster.runFor(Duration.ofSeconds(1));
+        cluster.losing = message -> false;
+
+        assertAllHave(next.state.words);
+        assertThat(returned.state.installs).isOne();
+    }
 }

@@ -1,5 +1,7 @@
 package dev.rafthttp.microraft;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.log.Log;
@@ -191,6 +193,8 @@ final class SimulatedStore implements SharedStore<OperationCodec> {
 
         @Override
         public void deleteSnapshotChunks(long index, int chunkCount) {
+            // A store of the application's cannot tell the two apart.
+            assertThat(index).as("the deleted snapshot").isNotEqualTo(snapshotIndex());
             write(() -> chunks.remove(index));
         }
 

@@ -25,7 +25,7 @@ final class GuardedStateMachine implements StateMachine, RaftNodeLifecycleAware,
         /** Receives an entry's result, which is a {@link Throwable} if the state machine has rejected it. */
         void onApplied(long index, Payload operation, @Nullable Object result);
 
-        void beforeSnapshot();
+        void beforeSnapshot() throws IOException;
     }
 
     GuardedStateMachine(StateMachine application, NodeLoop loop, NodeHost.Shared shared, Listener listener) {

@@ -338,7 +338,7 @@ public final class ManagedNode {
         }
 
         @Override
-        public void beforeSnapshot() {
+        public void beforeSnapshot() throws IOException {
             parts.beforeSnapshot();
         }
 

@@ -5,6 +5,7 @@ import io.microraft.impl.handler.AppendEntriesRequestHandler;
 import io.microraft.impl.handler.InstallSnapshotRequestHandler;
 import io.microraft.impl.handler.TriggerLeaderElectionHandler;
 import io.microraft.impl.log.SnapshotChunkCollector;
+import io.microraft.impl.state.RaftState;
 import io.microraft.model.message.AppendEntriesRequest;
 import io.microraft.model.message.AppendEntriesSuccessResponse;
 import io.microraft.model.message.InstallSnapshotRequest;
@@ -16,6 +17,7 @@ import io.microraft.model.message.TriggerLeaderElectionRequest;
 import io.microraft.model.message.VoteRequest;
 import io.microraft.model.message.VoteResponse;
 import io.microraft.statemachine.StateMachine;
+import java.io.IOException;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -201,10 +203,26 @@ final class NodeParts {
         transfer.onDown(replicas);
     }
 
-    void beforeSnapshot() {
+    void beforeSnapshot() throws IOException {
+        discardOvertakenChunks();
         log.sync();
         replication.forEach(Progress::abandonTransferIfTooOld);
         log.releaseSnapshot();
+    }
+
+    /**
+     * Deletes what has arrived of a snapshot that the node has since reached by entries. MicroRaft would do so only at
+     * the next offer, and would then delete the node's own snapshot of that index.
+     */
+    private void discardOvertakenChunks() throws IOException {
+        RaftState state = loop.state();
+        SnapshotChunkCollector collector = state.snapshotChunkCollector();
+        if (collector != null && collector.getSnapshotIndex() <= state.lastApplied()) {
+            state.snapshotChunkCollector(null);
+            if (!collector.getChunks().isEmpty()) {
+                state.store().deleteSnapshotChunks(collector.getSnapshotIndex(), collector.getChunkCount());
+            }
+        }
     }
 
     void onTermination(boolean hasFailed) {

@@ -18,7 +18,9 @@
  *     <td>{@code DivergenceTest}</td></tr>
  * <tr><td>Takes the chunks of a snapshot from several members</td>
  *     <td>{@code Replication} offers only the leader's</td><td>Safety</td><td>{@code DivergenceTest}</td></tr>
- * <tr><td>Overwrites the start of a restored log that exceeds its capacity</td>
+ * <tr><td>Deletes its own snapshot in place of an abandoned one with the same index</td>
+ *     <td>{@code NodeParts} deletes the abandoned one first</td><td>Safety</td><td>{@code DivergenceTest}</td></tr>
+ * <tr><td>Restores a log that has a gap, or overwrites the start of one that exceeds its capacity</td>
  *     <td>{@code Restoration} refuses it</td><td>Safety</td><td>{@code ReplicaStorageTest}</td></tr>
  * <tr><td>Commits a term's first entry with half of an even number of voters</td>
  *     <td>{@code Replication} waits for a majority</td><td>Safety</td><td>{@code ReplicationTest}</td></tr>
