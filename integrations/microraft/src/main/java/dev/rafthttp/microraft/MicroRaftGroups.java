@@ -194,7 +194,7 @@ public final class MicroRaftGroups implements AutoCloseable {
      * @return a future that completes on the node's thread once the node has started. The node checks its
      *     operations like that of {@link MicroRaftMember#node}
      * @throws IllegalArgumentException if the group is 0, the local endpoint belongs to another member, the stored
-     *     state is another replica's or has more entries than the node's configuration allows, or the options set a
+     *     state is another replica's, has a gap or has more entries than the node's configuration allows, or the options set a
      *     store or a restored state
      * @throws IllegalStateException if the group already has a running replica, the member is closed, or another replica
      *     has used or is using the storage

@@ -11,11 +11,16 @@ import dev.rafthttp.microraft.fixture.RestoredStates;
 import dev.rafthttp.testkit.FreeUrls;
 import io.microraft.RaftNode;
 import io.microraft.RaftNode.RaftNodeBuilder;
+import io.microraft.model.log.LogEntry;
+import io.microraft.persistence.RestoredRaftState;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ReplicaStorageTest {
     private static final ClusterId CLUSTER = new ClusterId(0xcafe);
@@ -67,6 +72,28 @@ class ReplicaStorageTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> member(restored(members.get(1)), raft -> {}))
                 .withMessage("cannot start replica 1: the restored state belongs to replica 2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, entry 2 in place of entry 1", "2, entry 4 in place of entry 3"})
+    void shouldRejectRestoredLogWithGap(int missing, String cause) {
+        RestoredRaftState whole = RestoredStates.of(local, members, 5);
+        List<LogEntry> entries = new ArrayList<>(whole.getLogEntries());
+        entries.remove(missing);
+        RestoredRaftState state = new RestoredRaftState(
+                whole.getLocalEndpointPersistentState(),
+                whole.getInitialGroupMembers(),
+                whole.getTermPersistentState(),
+                null,
+                entries);
+        ReplicaStorage storage = ReplicaStorage.durable(new FailingStore(), Optional.of(state));
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> member(storage, raft -> {}))
+                .withMessageContaining(cause);
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> groups.add(7, storage, replica))
+                .withMessageContaining(cause);
     }
 
     @Test

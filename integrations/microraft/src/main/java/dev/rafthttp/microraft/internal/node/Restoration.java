@@ -9,9 +9,10 @@ import io.microraft.model.log.LogEntry;
 import io.microraft.model.log.SnapshotEntry;
 import io.microraft.model.persistence.RaftEndpointPersistentState;
 import io.microraft.persistence.RestoredRaftState;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Prepares a stored state for MicroRaft, and guards against two faults in how it restores a node. */
+/** Prepares a stored state for MicroRaft, and guards against the faults in how it restores a node. */
 final class Restoration {
     private Restoration() {}
 
@@ -22,15 +23,31 @@ final class Restoration {
             snapshot = null;
         }
         long snapshotIndex = snapshot == null ? 0 : snapshot.getIndex();
+        List<LogEntry> entries = state.getLogEntries().stream()
+                .filter(entry -> entry.getIndex() > snapshotIndex)
+                .map(entry -> encode(entry, codec))
+                .toList();
+        checkConsecutive(state.getLocalEndpointPersistentState().getLocalEndpoint(), snapshotIndex, entries);
         return new RestoredRaftState(
                 snapshot != null ? roleOf(state, snapshot) : state.getLocalEndpointPersistentState(),
                 state.getInitialGroupMembers(),
                 state.getTermPersistentState(),
                 snapshot != null ? encode(snapshot, codec) : null,
-                state.getLogEntries().stream()
-                        .filter(entry -> entry.getIndex() > snapshotIndex)
-                        .map(entry -> encode(entry, codec))
-                        .toList());
+                entries);
+    }
+
+    /** MicroRaft would take each entry for the next one, whatever its index. */
+    private static void checkConsecutive(RaftEndpoint replica, long snapshotIndex, List<LogEntry> entries) {
+        long expected = snapshotIndex + 1;
+        for (LogEntry entry : entries) {
+            if (entry.getIndex() != expected) {
+                throw new IllegalArgumentException("cannot restore replica " + replica + ": its log has entry "
+                        + entry.getIndex() + " in place of entry " + expected + ", and "
+                        + (snapshotIndex == 0 ? "it has no snapshot" : "its snapshot ends at " + snapshotIndex)
+                        + "; the store must return every entry after its snapshot, in order");
+            }
+            expected++;
+        }
     }
 
     private static LogEntry encode(LogEntry entry, @Nullable Codec codec) {
