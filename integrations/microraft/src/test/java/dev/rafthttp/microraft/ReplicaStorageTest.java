@@ -3,6 +3,7 @@ package dev.rafthttp.microraft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.microraft.fixture.FailingStore;
@@ -65,6 +66,15 @@ class ReplicaStorageTest {
             }
         }
         assertThat(groups.groups()).isEmpty();
+    }
+
+    @Test
+    void shouldNotStartNodeBehindItsMember() {
+        try (MicroRaftMember member = member(ReplicaStorage.inMemory(), raft -> {})) {
+            assertThatThrownBy(member.node()::start)
+                    .isInstanceOf(UnsupportedOperationException.class)
+                    .hasMessageContaining("its member does that");
+        }
     }
 
     @Test

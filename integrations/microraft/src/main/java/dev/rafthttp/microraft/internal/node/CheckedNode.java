@@ -109,7 +109,7 @@ final class CheckedNode implements RaftNode {
 
     @Override
     public CompletableFuture<Ordered<Object>> start() {
-        return node.start();
+        throw new UnsupportedOperationException("cannot start " + loop.name() + " directly: its member does that");
     }
 
     @Override
