@@ -64,6 +64,11 @@ final class Elections {
     /** From a report until the next append of any leader. */
     private boolean isLeaderDown;
 
+    /** The term in which this node has yielded to a pre-vote since it last had a leader, or -1. */
+    private int yieldedTerm = -1;
+
+    private long yieldEndNanos;
+
     private boolean hasDeadline;
     private long deadline;
     private int attempts;
@@ -108,6 +113,7 @@ final class Elections {
         hasDeadline = false;
         attempts = 0;
         preVoteTerm = 0;
+        yieldedTerm = -1;
     }
 
     /** Must be called after the node has handled an append of its current leader. */
@@ -163,6 +169,18 @@ final class Elections {
         preVoteTerm = 0;
         if (!hasDeadline || loop.now() + delayNanos - deadline > 0) {
             campaignIn(delayNanos);
+        }
+    }
+
+    /** Yields only for a limited time in each term, because a candidate that cannot win also keeps asking. */
+    private void yieldToPreVote() {
+        if (yieldedTerm != state.term()) {
+            yieldedTerm = state.term();
+            yieldEndNanos = loop.now() + MAX_BACKOFF * timeoutNanos;
+        }
+        long left = yieldEndNanos - loop.now();
+        if (left > 0) {
+            yieldFor(Math.min(2 * retryNanos(), left));
         }
     }
 
@@ -227,7 +245,7 @@ final class Elections {
             // This node is the better candidate, so it waits neither for its turn nor for the end of a backoff.
             campaignIn(0);
         } else if (isGranted && isNextTerm && (lead > 0 || preVoteTerm == 0 || precedes(candidate))) {
-            yieldFor(2 * retryNanos());
+            yieldToPreVote();
         }
     }
 

@@ -1,0 +1,54 @@
+package dev.rafthttp.microraft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.microraft.SimulatedCluster.Member;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Faults that last, in which a connected majority must serve. {@link LivenessPhase} tries random ones. */
+class PartitionsTest extends Simulation {
+    private void assertWritesWithin(int seconds, Member member) {
+        CompletableFuture<?> write = member.member.replicate("w", Duration.ofSeconds(seconds));
+
+        assertThat(cluster.await(write)).isCompleted();
+    }
+
+    private void isolateAllFor(int seconds) {
+        cluster.losing = message -> true;
+        cluster.runFor(Duration.ofSeconds(seconds));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void shouldElectWhenBestCandidateCanSendButNotReceive(int seed) {
+        cluster = new SimulatedCluster(3, seed);
+        Member deaf = cluster.start();
+        List<Member> others = cluster.followers();
+        deaf.write("lost");
+        isolateAllFor(25);
+        cluster.losing = message -> message.getFrom() != deaf.id;
+        cluster.runFor(Duration.ofSeconds(6));
+
+        cluster.losing = message -> message.getTo() == deaf.id;
+
+        assertWritesWithin(10, others.get(0));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 4, 5, 6})
+    void shouldElectWhenOnlyOneVoterReachesTheOthers(int seed) {
+        cluster = new SimulatedCluster(5, seed);
+        cluster.start();
+        Member hub = cluster.followers().get(3);
+        cluster.runFor(Duration.ofSeconds(1));
+        isolateAllFor(25);
+
+        cluster.losing = SimulatedCluster.touching(hub).negate();
+
+        assertWritesWithin(10, hub);
+    }
+}
