@@ -6,6 +6,7 @@ import dev.rafthttp.microraft.SimulatedCluster.Member;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -50,5 +51,39 @@ class PartitionsTest extends Simulation {
         cluster.losing = SimulatedCluster.touching(hub).negate();
 
         assertWritesWithin(10, hub);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldReplaceLeaderThatIsHeardButNotReached(boolean isReported) {
+        Member deaf = cluster.start();
+        List<Member> others = cluster.followers();
+        cluster.losing = message -> message.getTo() == deaf.id;
+
+        if (isReported) {
+            // The leader's heartbeats arrive between the two reports.
+            others.get(0).reportDown(deaf);
+            cluster.runFor(Duration.ofMillis(2500));
+            assertThat(cluster.members()).allMatch(member -> member.term() == 1);
+            others.get(1).reportDown(deaf);
+        }
+
+        // Without a report, the followers learn from the leader's pre-vote that it has stepped down.
+        assertThat(cluster.runUntil(() -> others.stream().anyMatch(Member::leads)))
+                .isLessThan(Duration.ofMillis(isReported ? 100 : 13_500));
+    }
+
+    @Test
+    void shouldForwardAgainAtNextHeartbeatWhenLeaderCanBeReachedAgain() {
+        Member leader = cluster.start();
+        Member follower = cluster.followers().get(0);
+        cluster.losing = message -> message.getFrom() == follower.id && message.getTo() == leader.id;
+        follower.reportDown(leader);
+        cluster.runFor(Duration.ofSeconds(60));
+
+        cluster.losing = message -> false;
+
+        assertWritesWithin(3, follower);
+        assertThat(cluster.members()).allMatch(member -> member.term() == 1);
     }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The part of {@link PeerHealth} that decides when {@link RaftCallback#reportDown} is due. {@link PeerState} describes
- * whether this member can reach the peer, but Raft needs to know whether the peer's node still exists.
+ * whether this member can reach the peer, but Raft needs to know whether the peer's node can still take part.
  *
  * <p>Thread-safe. A method that returns a boolean returns whether an outage has just begun.
  */
@@ -42,6 +42,12 @@ final class Liveness {
 
     @GuardedBy("this") private long heardNanos;
 
+    /** The last tick at which this member could reach the peer, or did not hear from it either. */
+    @GuardedBy("this") private long notOneWayNanos;
+
+    /** Whether a report has said, since the peer last responded, that it is heard but cannot be reached. */
+    @GuardedBy("this") private boolean isOneWayReported;
+
     @GuardedBy("this") private long messages;
 
     @GuardedBy("this") private @Nullable Incarnation incarnation;
@@ -53,11 +59,13 @@ final class Liveness {
     Liveness(Clock clock, LongSupplier received) {
         this.clock = clock;
         this.received = received;
+        notOneWayNanos = clock.nanoTime();
     }
 
     /** Records that the peer's node has responded, which ends an outage. */
     synchronized void reached() {
         isDown = false;
+        isOneWayReported = false;
         failedDials = 0;
         heardNanos = clock.nanoTime();
     }
@@ -114,13 +122,23 @@ final class Liveness {
      * Handles a tick.
      *
      * @param silenceNanos how long all streams have been silent, or {@link Long#MAX_VALUE} if there is none
+     * @param isUnreachable whether this member's own streams have failed or are silent
      */
-    synchronized boolean tick(long nowNanos, long silenceNanos, long timeoutNanos) {
+    synchronized boolean tick(long nowNanos, long silenceNanos, boolean isUnreachable, long timeoutNanos) {
         countMessages();
         if (silenceNanos < nowNanos - heardNanos) {
             heardNanos = nowNanos - silenceNanos;
         }
-        return downIf(nowNanos - heardNanos >= timeoutNanos);
+        if (downIf(nowNanos - heardNanos >= timeoutNanos)) {
+            return true;
+        }
+        if (isDown || !isUnreachable) {
+            notOneWayNanos = nowNanos;
+        }
+        // A leader that nobody can reach commits nothing, but its messages would keep it in office.
+        boolean begins = !isOneWayReported && nowNanos - notOneWayNanos >= timeoutNanos;
+        isOneWayReported |= begins;
+        return begins;
     }
 
     @GuardedBy("this") private boolean downIf(boolean isGone) {

@@ -120,13 +120,14 @@ public final class PeerHealth implements InternalListener {
     }
 
     /**
-     * Handles every tick. Unlike {@link #checkSilence}, this considers both directions, because a peer that only fails
-     * to receive is not down.
+     * Handles every tick. Unlike {@link #checkSilence}, this considers both directions.
      *
      * @param silenceNanos how long all streams have been silent, or {@link Long#MAX_VALUE} if there is none
      */
     public void checkDown(long nowNanos, long silenceNanos) {
-        reportDownIf(liveness.tick(nowNanos, silenceNanos, detector.reportNanos(dialect)));
+        PeerState current = state;
+        boolean isUnreachable = current == PeerState.DOWN || current == PeerState.UNRESPONSIVE;
+        reportDownIf(liveness.tick(nowNanos, silenceNanos, isUnreachable, detector.reportNanos(dialect)));
     }
 
     @Override

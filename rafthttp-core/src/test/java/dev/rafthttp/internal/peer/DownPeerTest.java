@@ -127,15 +127,40 @@ class DownPeerTest {
         assertThat(reports()).isOne();
     }
 
-    @Test
-    void shouldNotReportPeerThatOnlyFailsToReceive() {
-        for (int second = 0; second < 10; second++) {
-            harness.pass(1000);
+    private void keepReceiving(int millis) {
+        for (int passed = 0; passed < millis; passed += 100) {
+            harness.pass(100);
             receive();
         }
+    }
 
+    @Test
+    void shouldReportOnceWhenPeerSendsButDoesNotAcknowledge() {
+        keepReceiving(2800);
         assertThat(harness.raft.unreachable()).isNotEmpty();
         assertThat(reports()).isZero();
+
+        keepReceiving(1200);
+        assertThat(reports()).isOne();
+
+        keepReceiving(10_000);
+        assertThat(reports()).isOne();
+    }
+
+    @Test
+    void shouldReportEachTimeThatPeerSendsButRefusesDialsForTheTimeout() {
+        OutboundStream stream = outbound;
+        for (int outages = 0; outages < 2; outages++) {
+            stream.responseEnded(new EOFException());
+            failDial(new ConnectException());
+            keepReceiving(1000);
+            assertThat(reports()).isEqualTo(outages);
+
+            keepReceiving(5000);
+            assertThat(reports()).isEqualTo(outages + 1);
+            stream = harness.attach(StreamType.MESSAGE, new ScriptedSink());
+            keepReceiving(500);
+        }
     }
 
     @Test

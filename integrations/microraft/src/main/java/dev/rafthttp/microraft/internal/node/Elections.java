@@ -7,6 +7,7 @@ import io.microraft.impl.handler.VoteRequestHandler;
 import io.microraft.impl.handler.VoteResponseHandler;
 import io.microraft.impl.state.RaftState;
 import io.microraft.model.log.BaseLogEntry;
+import io.microraft.model.message.AppendEntriesRequest;
 import io.microraft.model.message.PreVoteRequest;
 import io.microraft.model.message.PreVoteResponse;
 import io.microraft.model.message.VoteRequest;
@@ -27,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * voter does not count its own vote. Confined to the node's executor.
  *
  * <ul>
- *   <li>A follower whose leader is reported down stops protecting it, but forgets it only when a pre-vote succeeds. A
- *       false alarm therefore changes nothing.
+ *   <li>A follower stops protecting a leader that it {@linkplain KnownLeader suspects}, but forgets it only when a
+ *       pre-vote succeeds. A false alarm therefore changes nothing.
  *   <li>The voters campaign in turns, in an order that differs by group and term. If two pre-votes cross, the later one
  *       in that order is given up, so the vote is not split however long a round trip takes.
  *   <li>Every retry begins with a pre-vote, which travels behind the messages of the last attempt. A slow election can
@@ -47,6 +48,7 @@ final class Elections {
     private final NodeLoop loop;
     private final RaftNodeImpl raft;
     private final RaftState state;
+    private final KnownLeader leader;
     private final Founders founders;
     private final Random random;
     private final BiConsumer<RaftEndpoint, NodeMessage> outbox;
@@ -60,9 +62,6 @@ final class Elections {
 
     /** The term for which a pre-vote is open, or 0. */
     private int preVoteTerm;
-
-    /** From a report until the next append of any leader. */
-    private boolean isLeaderDown;
 
     /** The term in which this node has yielded to a pre-vote since it last had a leader, or -1. */
     private int yieldedTerm = -1;
@@ -78,8 +77,14 @@ final class Elections {
 
     private long refusedNanos;
 
-    Elections(NodeLoop loop, Founders founders, Random random, BiConsumer<RaftEndpoint, NodeMessage> outbox) {
+    Elections(
+            NodeLoop loop,
+            KnownLeader leader,
+            Founders founders,
+            Random random,
+            BiConsumer<RaftEndpoint, NodeMessage> outbox) {
         this.loop = loop;
+        this.leader = leader;
         this.founders = founders;
         this.random = random;
         this.outbox = outbox;
@@ -90,13 +95,15 @@ final class Elections {
 
     private boolean needsLeader() {
         return (state.role() == RaftRole.FOLLOWER || state.role() == RaftRole.CANDIDATE)
-                && (state.leader() == null || isLeaderDown);
+                && (state.leader() == null || leader.isDown());
     }
 
     /** Campaigns if that is due. */
     void advance() {
+        if (state.role() == RaftRole.LEADER) {
+            leader.onLeading();
+        }
         if (!needsLeader()) {
-            isLeaderDown &= state.role() != RaftRole.LEADER;
             reset();
             return;
         }
@@ -117,9 +124,14 @@ final class Elections {
     }
 
     /** Must be called after the node has handled an append of its current leader. */
-    void onAppend() {
-        isLeaderDown = false;
-        reset();
+    void onAppend(AppendEntriesRequest append) {
+        leader.onAppend(append);
+        if (!leader.isDown()) {
+            reset();
+        } else if (append.getLogEntries().isEmpty()) {
+            // Lets the suspect prove itself now, instead of at the end of a backoff.
+            outbox.accept(append.getSender(), preVoteRequest());
+        }
     }
 
     /** The node has started, or MicroRaft's leader timeout has elapsed. */
@@ -130,12 +142,9 @@ final class Elections {
     }
 
     void onDown(Predicate<RaftEndpoint> replicas) {
-        // A candidate that has this node's vote may have won, and died before its first heartbeat.
-        RaftEndpoint expected = state.leader() == null ? state.votedEndpoint() : state.leader();
-        if (expected == null || !replicas.test(expected)) {
+        if (!leader.onDown(replicas)) {
             return;
         }
-        isLeaderDown = true;
         long turn = state.remoteVotingMembers().stream()
                 .filter(voter -> !replicas.test(voter) && precedes(voter))
                 .count();
@@ -185,7 +194,7 @@ final class Elections {
     }
 
     private long retryNanos() {
-        long first = isLeaderDown ? FIRST_RETRY_NANOS : timeoutNanos;
+        long first = leader.isDown() ? FIRST_RETRY_NANOS : timeoutNanos;
         long delay = Math.min(first << Math.min(attempts, Byte.SIZE), MAX_BACKOFF * timeoutNanos);
         return delay + (long) (random.nextDouble() * delay / 4);
     }
@@ -201,16 +210,21 @@ final class Elections {
         }
         preVoteTerm = state.term() + 1;
         preVotes.clear();
+        NodeMessage request = preVoteRequest();
+        state.remoteVotingMembers().forEach(voter -> outbox.accept(voter, request));
+    }
+
+    /** Returns this node's request for the next term. From a leader, it tells the followers that it has resigned. */
+    NodeMessage preVoteRequest() {
         BaseLogEntry last = state.log().lastLogOrSnapshotEntry();
-        NodeMessage request = new NodeMessage.Plain(Models.FACTORY
+        return new NodeMessage.Plain(Models.FACTORY
                 .createPreVoteRequestBuilder()
                 .setGroupId(raft.getGroupId())
                 .setSender(raft.getLocalEndpoint())
-                .setTerm(preVoteTerm)
+                .setTerm(state.term() + 1)
                 .setLastLogTerm(last.getTerm())
                 .setLastLogIndex(last.getIndex())
                 .build());
-        state.remoteVotingMembers().forEach(voter -> outbox.accept(voter, request));
     }
 
     /** A node whose removal is not committed may have to lead once more, but its own vote no longer counts. */
@@ -220,8 +234,14 @@ final class Elections {
 
     void onPreVoteRequest(PreVoteRequest request) {
         RaftEndpoint candidate = request.getSender();
-        boolean protectsLeader = state.role() == RaftRole.LEADER
-                || !(isLeaderDown || raft.isLeaderHeartbeatTimeoutElapsed() || candidate.equals(state.leader()));
+        boolean isNextTerm = request.getTerm() > state.term();
+        if (isNextTerm && candidate.equals(state.leader()) && !leader.isDown()) {
+            // The leader has stepped down, restarted or stopped. If it can win again, it will ask again.
+            onDown(candidate::equals);
+            return;
+        }
+        boolean protectsLeader =
+                state.role() == RaftRole.LEADER || !(leader.isDown() || raft.isLeaderHeartbeatTimeoutElapsed());
         BaseLogEntry last = state.log().lastLogOrSnapshotEntry();
         int lead = last.getTerm() == request.getLastLogTerm()
                 ? Long.compare(request.getLastLogIndex(), last.getIndex())
@@ -237,7 +257,6 @@ final class Elections {
                         .setTerm(isGranted ? request.getTerm() : state.term())
                         .setGranted(isGranted)
                         .build()));
-        boolean isNextTerm = request.getTerm() > state.term();
         if (protectsLeader) {
             refused = request;
             refusedNanos = loop.now();
@@ -250,6 +269,7 @@ final class Elections {
     }
 
     void onPreVoteResponse(PreVoteResponse response) {
+        leader.onPreVoteResponse(response.getSender());
         if (!needsLeader() || !state.isVotingMember(response.getSender())) {
             return;
         }
@@ -282,7 +302,7 @@ final class Elections {
                                 .setTerm(request.getTerm())
                                 .setLastLogTerm(request.getLastLogTerm())
                                 .setLastLogIndex(request.getLastLogIndex())
-                                .setSticky(request.isSticky() && !isLeaderDown)
+                                .setSticky(request.isSticky() && !leader.isDown())
                                 .build())
                 .run();
         if (request.getTerm() == state.term() && request.getSender().equals(state.votedEndpoint())) {

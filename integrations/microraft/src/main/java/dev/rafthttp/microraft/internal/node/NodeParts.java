@@ -63,7 +63,7 @@ final class NodeParts {
         replication = new Replication(loop, host, log, budget, founders.digest(), outbox);
         rounds = new ReadRounds(loop, replication, log);
         leader = new KnownLeader(loop);
-        elections = new Elections(loop, founders, random, outbox);
+        elections = new Elections(loop, leader, founders, random, outbox);
         transfer = new LeadershipTransfer(loop, host, replication, outbox);
         changes = new MembershipChanges(loop, replication);
         catchUp = new CatchUp(loop);
@@ -168,8 +168,7 @@ final class NodeParts {
         new AppendEntriesRequestHandler(loop.raft(), append).run();
         if (isCurrent) {
             founders.clearProblem();
-            leader.onAppend();
-            elections.onAppend();
+            elections.onAppend(append);
         }
     }
 
@@ -198,7 +197,6 @@ final class NodeParts {
 
     void onDown(Predicate<RaftEndpoint> replicas) {
         onUnreachable(replicas);
-        leader.onDown(replicas);
         elections.onDown(replicas);
         transfer.onDown(replicas);
     }
