@@ -13,10 +13,12 @@ import dev.rafthttp.microraft.internal.node.NodeHost;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +47,10 @@ final class Host implements RaftCallback {
     private final Optional<NodeProblems> problems;
 
     private final Successors successors = new Successors(this::memberOf);
+
+    /** When each member was last reported as unreachable. The link repeats that while it drops messages. */
+    private final Map<MemberId, Long> unreachableNanos = new ConcurrentHashMap<>();
+
     private volatile boolean isStarted;
     private volatile @Nullable RaftTransportException failure;
 
@@ -152,7 +158,13 @@ final class Host implements RaftCallback {
 
     @Override
     public void reportUnreachable(MemberId member) {
+        unreachableNanos.put(member, shared.timers().nanoTime());
         replicas.all().forEach(replica -> replica.reportUnreachable(member));
+    }
+
+    boolean wasUnreachable(MemberId member, long withinNanos) {
+        Long last = unreachableNanos.get(member);
+        return last != null && shared.timers().nanoTime() - last < withinNanos;
     }
 
     @Override

@@ -275,6 +275,11 @@ final class Replica implements NodeHost {
     }
 
     @Override
+    public boolean wasUnreachable(RaftEndpoint replica, long nanos) {
+        return host.wasUnreachable(memberOf(replica), nanos);
+    }
+
+    @Override
     public Optional<RaftEndpoint> chooseSuccessor(Collection<RaftEndpoint> candidates) {
         return host.successors().choose(candidates);
     }

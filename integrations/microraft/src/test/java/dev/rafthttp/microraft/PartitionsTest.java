@@ -3,6 +3,7 @@ package dev.rafthttp.microraft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.microraft.SimulatedCluster.Member;
+import io.microraft.MembershipChangeMode;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -85,5 +86,39 @@ class PartitionsTest extends Simulation {
 
         assertWritesWithin(3, follower);
         assertThat(cluster.members()).allMatch(member -> member.term() == 1);
+    }
+
+    /** One of the other voters is dead, so the two that the leader cannot reach need the one that it can. */
+    @Test
+    void shouldStepDownWhenOnlyOneOfFiveVotersAndLearnerRespond() {
+        cluster = new SimulatedCluster(5);
+        Member leader = cluster.start();
+        List<Member> voters = cluster.followers();
+        cluster.start(6);
+        cluster.await(change(leader, 6, MembershipChangeMode.ADD_LEARNER)).join();
+        voters.get(3).kill();
+
+        cluster.losing = SimulatedCluster.touching(leader)
+                .and(SimulatedCluster.touching(voters.get(1)).or(SimulatedCluster.touching(voters.get(2))));
+
+        cluster.runFor(Duration.ofSeconds(13));
+        assertWritesWithin(5, voters.get(1));
+    }
+
+    /** Half of the voters keep a leader in office, but cannot commit the first entry of its term. */
+    @Test
+    void shouldStepDownWhenNewLeaderReachesOnlyHalfOfTheVoters() {
+        cluster = new SimulatedCluster(4);
+        Member former = cluster.start();
+        List<Member> others = cluster.followers();
+        Member next = others.get(0);
+        former.node().transferLeadership(next.endpoint);
+        cluster.runUntil(next::leads);
+
+        cluster.losing = SimulatedCluster.touching(next)
+                .and(SimulatedCluster.touching(former).negate());
+
+        cluster.runFor(Duration.ofSeconds(13));
+        assertWritesWithin(5, former);
     }
 }

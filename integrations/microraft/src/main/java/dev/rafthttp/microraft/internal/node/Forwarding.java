@@ -45,9 +45,7 @@ final class Forwarding {
         if (state.role() != RaftRole.LEADER) {
             return leader.forRequests();
         }
-        return replication.hasVoters(state.logReplicationQuorumSize(), Progress::isResponsive)
-                ? state.localEndpoint()
-                : null;
+        return replication.hasQuorum(Progress::isResponsive) ? state.localEndpoint() : null;
     }
 
     void onRefused(int term) {

@@ -329,7 +329,7 @@ public final class ManagedNode {
 
         @Override
         public void onHeartbeatDue() {
-            parts.replication.forEach(Progress::onHeartbeatDue);
+            parts.onHeartbeatDue();
         }
 
         @Override

@@ -28,7 +28,8 @@ public interface NodeHost {
     /** The kinds of problems that a running node can have at the same time. */
     enum Problem {
         CODEC,
-        FOUNDERS
+        FOUNDERS,
+        SILENT_FOLLOWERS
     }
 
     Shared shared();
@@ -43,6 +44,9 @@ public interface NodeHost {
 
     /** Returns the size up to which several snapshot chunks may be in flight to a replica. Uploads go one at a time. */
     long maxChunkAheadBytes(RaftEndpoint target);
+
+    /** Returns whether the link has reported a replica's member as unreachable within the given time. */
+    boolean wasUnreachable(RaftEndpoint replica, long nanos);
 
     /** Chooses the next leader, or returns empty if there is no candidate. */
     Optional<RaftEndpoint> chooseSuccessor(Collection<RaftEndpoint> candidates);

@@ -42,6 +42,7 @@ final class NodeParts {
 
     private final NodeLoop loop;
     private final Founders founders;
+    private final SilentFollowers silent;
 
     /** Whether a call has timed out since the last pass. Set on any thread. */
     private final AtomicBoolean hasTimeouts = new AtomicBoolean();
@@ -66,6 +67,7 @@ final class NodeParts {
         elections = new Elections(loop, leader, founders, random, outbox);
         transfer = new LeadershipTransfer(loop, host, replication, outbox);
         changes = new MembershipChanges(loop, replication);
+        silent = new SilentFollowers(loop, host, replication);
         catchUp = new CatchUp(loop);
         // Each has its own, so that refused writes do not make the reads wait.
         writes = new Writes(loop, new Forwarding(loop, leader, replication, host), operations, log, budget);
@@ -78,6 +80,7 @@ final class NodeParts {
             writes.purge();
             reads.purge();
         }
+        silent.advance();
         elections.advance();
         changes.advance();
         if (refresh()) {
@@ -189,6 +192,11 @@ final class NodeParts {
         new InstallSnapshotRequestHandler(loop.raft(), snapshot).run();
     }
 
+    void onHeartbeatDue() {
+        replication.forEach(Progress::onHeartbeatDue);
+        silent.onHeartbeatDue();
+    }
+
     void onUnreachable(Predicate<RaftEndpoint> replicas) {
         replication.refresh();
         replication.forEach(replicas, Progress::onUnreachable);
@@ -228,6 +236,7 @@ final class NodeParts {
             replication.sendFarewell();
         }
         founders.clearProblem();
+        silent.onTermination();
         changes.onTermination();
         rounds.onTermination();
         writes.onTermination(loop.name() + " has stopped");

@@ -54,6 +54,9 @@ final class Progress {
     private static final long PROBE_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long APPEND_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** By the start of this many heartbeat periods, a follower has had two whole ones to respond. */
+    static final int SILENT_PERIODS = 3;
+
     /** How often a retry delay doubles. */
     private static final int MAX_DOUBLINGS = 3;
 
@@ -78,6 +81,7 @@ final class Progress {
 
     private long deadline;
     private int unansweredProbes;
+    private long silentPeriods;
 
     /** The attempts that have failed since the follower last made progress. */
     private int losses;
@@ -157,9 +161,18 @@ final class Progress {
         return confirmedRound;
     }
 
-    /** Returns whether the follower has responded since the last report or timeout. */
+    /** Returns whether the follower has responded since the last report or timeout, and is not silent. */
     boolean isResponsive() {
-        return isResponsive;
+        return isResponsive && !isSilent();
+    }
+
+    boolean isSilent() {
+        return silentPeriods >= SILENT_PERIODS;
+    }
+
+    /** Returns how many heartbeat periods have begun since the last response. */
+    long silentPeriods() {
+        return silentPeriods;
     }
 
     /** Returns the index after which the log should be kept for this follower. */
@@ -350,6 +363,7 @@ final class Progress {
     }
 
     void onHeartbeatDue() {
+        silentPeriods++;
         isHeartbeatDue = true;
     }
 
@@ -378,6 +392,7 @@ final class Progress {
 
     /** Any response of this term confirms the round of reads that its request named. */
     void onResponse(long round) {
+        silentPeriods = 0;
         confirmedRound = Math.max(confirmedRound, round);
         while (!rounds.isEmpty() && rounds.element().number <= round) {
             Round answered = rounds.remove();

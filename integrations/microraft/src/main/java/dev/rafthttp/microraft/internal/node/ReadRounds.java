@@ -4,7 +4,6 @@ import io.microraft.RaftEndpoint;
 import io.microraft.exception.NotLeaderException;
 import io.microraft.exception.RaftException;
 import io.microraft.impl.RaftNodeImpl;
-import io.microraft.impl.state.RaftState;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.function.Consumer;
@@ -81,12 +80,8 @@ final class ReadRounds {
         }
     }
 
-    /** The smaller quorum of an even number of voters is safe only once this term has committed an entry. */
     private boolean isConfirmed(long round) {
-        RaftState state = loop.state();
-        int quorum =
-                replication.hasCommittedInTerm() ? state.logReplicationQuorumSize() : state.leaderElectionQuorumSize();
-        return knowsCommitIndex() && replication.hasVoters(quorum, follower -> follower.confirmedRound() >= round);
+        return knowsCommitIndex() && replication.hasQuorum(follower -> follower.confirmedRound() >= round);
     }
 
     void onTermination() {

@@ -188,8 +188,17 @@ final class Replication implements Progress.Leader {
         return log.termAt(state.commitIndex()) == term;
     }
 
+    /**
+     * Returns whether the voters that match a condition could commit an entry. The smaller quorum of an even number of
+     * voters is safe only once this term has committed one.
+     */
+    boolean hasQuorum(Predicate<Progress> condition) {
+        return hasVoters(
+                hasCommittedInTerm() ? state.logReplicationQuorumSize() : state.leaderElectionQuorumSize(), condition);
+    }
+
     /** Returns whether enough voters match a condition. The leader always does. */
-    boolean hasVoters(int count, Predicate<Progress> condition) {
+    private boolean hasVoters(int count, Predicate<Progress> condition) {
         int found = state.isVotingMember(raft.getLocalEndpoint()) ? 1 : 0;
         for (RaftEndpoint voter : state.remoteVotingMembers()) {
             found += condition.test(progressOf(voter)) ? 1 : 0;

@@ -45,6 +45,8 @@
  * <tr><td>Starts a new term after each election timeout, and waits for its leader timeout</td>
  *     <td>{@code Elections} backs off, and acts on the transport's report</td><td>Liveness, speed</td>
  *     <td>{@code ElectionsTest}</td></tr>
+ * <tr><td>Keeps a leader in office with the responses of learners</td>
+ *     <td>{@code SilentFollowers} counts only voters</td><td>Liveness</td><td>{@code PartitionsTest}</td></tr>
  * <tr><td>Has no notion of readiness</td>
  *     <td>{@code CatchUp} reads its log</td><td>Liveness</td><td>{@code CatchUpTest}</td></tr>
  * <tr><td>Keeps one append in flight, and steps back one entry for each rejection</td>
