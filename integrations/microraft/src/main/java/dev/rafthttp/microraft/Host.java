@@ -52,6 +52,7 @@ final class Host implements RaftCallback {
     private final Map<MemberId, Long> unreachableNanos = new ConcurrentHashMap<>();
 
     private volatile boolean isStarted;
+    private volatile boolean isClosing;
     private volatile @Nullable RaftTransportException failure;
 
     /** The one replica of a {@link MicroRaftMember}, or those of {@link MicroRaftGroups}. No method blocks. */
@@ -191,7 +192,15 @@ final class Host implements RaftCallback {
         failure = cause;
         replicas.terminate();
         problems.ifPresent(status -> status.memberStopped(String.valueOf(cause.getMessage())));
+        leave();
         threads.callListener(() -> onFailure.accept(cause));
+    }
+
+    /** Lets the peers know that no replica runs here any more. A member that is closing shows that by closing its link. */
+    void leave() {
+        if (!isClosing) {
+            link.leave();
+        }
     }
 
     /** Completes the sentence "The member …" once it is closed or has failed. */
@@ -202,6 +211,7 @@ final class Host implements RaftCallback {
 
     /** Closes the link last, so that it still carries a departing leader's last messages. */
     void close() {
+        isClosing = true;
         try {
             threads.close(replicas.terminate());
         } finally {

@@ -23,6 +23,9 @@ interface Link extends AutoCloseable {
         return Optional.empty();
     }
 
+    /** Makes the member appear down to its peers, because its nodes have stopped for good. Does not block. */
+    default void leave() {}
+
     /** Returns the in-process transport, and throws if the link has none. */
     default JettyRaftTransport embedded() {
         throw new IllegalStateException("the member has no in-process transport: it uses a sidecar or a custom link");

@@ -161,11 +161,13 @@ final class Replica implements NodeHost {
      */
     CompletionStage<Void> process(Envelope envelope) throws IOException {
         Message message = envelope.message();
-        if (message.getTo() != id() || node.isStopped()) {
+        if (message.getTo() != id()) {
             return RaftCallback.ACCEPTED;
         }
         reported.remove(envelope.peer());
-        checkReadable(message);
+        if (!node.isStopped()) {
+            checkReadable(message);
+        }
         long bytes = message.getSerializedSize() + (1L + message.getEntriesCount()) * Payload.FRAMING_BYTES;
         return node.deliver(messages.read(message), bytes);
     }

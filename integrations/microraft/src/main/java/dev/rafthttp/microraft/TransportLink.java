@@ -43,6 +43,12 @@ record TransportLink(MemberId local, JettyRaftTransport transport, ChunkReceiver
         transport.removePeer(id);
     }
 
+    /** Like a sidecar without a node, the transport then refuses its peers' streams, but still serves its dashboard. */
+    @Override
+    public void leave() {
+        TransportInternals.of(transport).peers().replaceNode(null);
+    }
+
     @Override
     public void close() {
         transport.close();

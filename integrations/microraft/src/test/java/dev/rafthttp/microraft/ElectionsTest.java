@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.microraft.SimulatedCluster.Member;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.ExpectedErrors;
 import io.microraft.MembershipChangeMode;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -174,5 +176,33 @@ class ElectionsTest extends Simulation {
 
         assertThat(restarted.leads()).isFalse();
         assertThat(cluster.sent(MessageType.MsgHeartbeat)).noneMatch(heartbeat -> heartbeat.getTerm() > 1);
+    }
+
+    /** The member stays up, as it does for its other groups, so nobody reports it. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @ExpectedErrors("is terminating after a fatal failure")
+    void shouldReplaceLeaderAtOnceWhenOnlyItsReplicaStops(boolean hasFailed) {
+        Member leader = cluster.start();
+        List<Member> others = cluster.followers();
+        // The leader's last entries arrive after its resignation.
+        cluster.delayMicros = message -> message.getType() == MessageType.MsgApp ? 5000 : 100;
+        leader.write("w");
+        if (hasFailed) {
+            leader.store.afterWrite = method -> {
+                if (method.equals("flush")) {
+                    throw new IllegalStateException("the disk has failed");
+                }
+            };
+        } else {
+            cluster.runFor(Duration.ofMillis(1));
+            leader.node().terminate();
+        }
+        cluster.runUntil(leader::isStopped);
+
+        CompletableFuture<?> write = others.get(0).write("forwarded to the stopped leader");
+
+        assertThat(cluster.runUntil(write::isDone)).isLessThan(Duration.ofMillis(150));
+        assertThat(write).isCompleted();
     }
 }

@@ -24,7 +24,7 @@ final class Inbox {
     }
 
     /** Queues a message. If that exceeds the limit, the stage completes only when the node takes the message. */
-    CompletionStage<Void> add(NodeMessage message, long bytes, Runnable handler) {
+    CompletionStage<Void> add(NodeMessage message, long bytes, Runnable handler, Runnable ifStopped) {
         AtomicLong queued = counterOf(message);
         long total = queued.addAndGet(bytes);
         CompletableFuture<Void> taken =
@@ -40,7 +40,10 @@ final class Inbox {
                     dequeue.run();
                     handler.run();
                 },
-                dequeue);
+                () -> {
+                    dequeue.run();
+                    ifStopped.run();
+                });
         return taken == null ? RaftCallback.ACCEPTED : taken;
     }
 

@@ -63,7 +63,7 @@ public final class ManagedNode {
     /** The node's status cannot replace this, because it remains INITIAL while the node restores its state. */
     private volatile boolean isStarted;
 
-    /** Remembers a call of {@link #terminate} before the start. A link that starts first may report a removal. */
+    /** Whether {@link #terminate} was called. That may precede the start, because the link may report a removal. */
     private volatile boolean isStopping;
 
     /** Throws an {@link IllegalStateException} if this package was not written for the version of MicroRaft. */
@@ -162,7 +162,14 @@ public final class ManagedNode {
      * @return a stage that is incomplete while too much is queued
      */
     public CompletionStage<Void> deliver(NodeMessage message, long bytes) {
-        return inbox.add(message, bytes, ifActive(() -> parts.handle(message)));
+        return inbox.add(message, bytes, ifActive(() -> parts.handle(message)), () -> refuseAsStopped(message));
+    }
+
+    /** Lets the sender of a request try the next leader. Without a reply, its writes would end as indeterminate. */
+    private void refuseAsStopped(NodeMessage message) {
+        if (message instanceof NodeMessage.Request request) {
+            host.send(request.sender(), NodeMessage.Reply.refusal(raft.getLocalEndpoint(), request.id()));
+        }
     }
 
     /** Reports that messages to some replicas may have been lost. */
@@ -217,8 +224,8 @@ public final class ManagedNode {
 
     private <T> CompletableFuture<Ordered<T>> call(
             Object operation, HeapBudget.Part part, long bytes, Duration timeout, Consumer<Call> add) {
-        if (!isStarted) {
-            return refuse(name() + " has not been started");
+        if (!isStarted || isStopping) {
+            return refuse(name() + (isStopping ? " has stopped" : " has not been started"));
         }
         HeapBudget.Reservation reservation = part.tryReserve(bytes + 2 * Payload.FRAMING_BYTES);
         if (reservation == null) {

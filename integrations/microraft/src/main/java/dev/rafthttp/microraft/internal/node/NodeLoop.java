@@ -125,6 +125,11 @@ final class NodeLoop implements RaftNodeExecutor, RaftNodeLifecycleAware {
 
     /** Like {@link #post(Runnable)}, but runs {@code ifStopped} instead on any thread if the node has stopped. */
     void post(Runnable task, Runnable ifStopped) {
+        // Callers that keep calling would otherwise keep the executor busy, and the member from closing.
+        if (isStopped()) {
+            ifStopped.run();
+            return;
+        }
         try {
             execute(() -> (isStopped() ? ifStopped : task).run());
         } catch (RejectedExecutionException e) {

@@ -36,5 +36,11 @@ public sealed interface NodeMessage {
      * @param count how many of the operations were appended. The others never will be
      * @param error why the next operation is invalid, or empty if it may be sent again
      */
-    record Reply(RaftEndpoint sender, long id, long index, int count, String error) implements NodeMessage {}
+    record Reply(RaftEndpoint sender, long id, long index, int count, String error) implements NodeMessage {
+        static final long REFUSED = -1;
+
+        static Reply refusal(RaftEndpoint sender, long id) {
+            return new Reply(sender, id, REFUSED, 0, "");
+        }
+    }
 }

@@ -41,6 +41,7 @@ final class NodeParts {
     final LostLog lostLog;
 
     private final NodeLoop loop;
+    private final NodeHost host;
     private final Founders founders;
     private final SilentFollowers silent;
 
@@ -56,6 +57,7 @@ final class NodeParts {
             Random random,
             BiConsumer<RaftEndpoint, NodeMessage> outbox) {
         this.loop = loop;
+        this.host = host;
         this.budget = budget;
         this.lostLog = lostLog;
         operations = new Operations(loop, host);
@@ -235,6 +237,10 @@ final class NodeParts {
         if (!hasFailed) {
             replication.sendFarewell();
         }
+        // The member may stay up for its other groups, so no report would come. A pre-vote promises nothing, and may
+        // therefore leave a node that has failed, or whose store has.
+        NodeMessage resignation = elections.preVoteRequest();
+        replication.lastFollowers().forEach(follower -> host.send(follower, resignation));
         founders.clearProblem();
         silent.onTermination();
         changes.onTermination();

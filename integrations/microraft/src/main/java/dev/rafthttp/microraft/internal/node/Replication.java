@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -108,12 +109,15 @@ final class Replication implements Progress.Leader {
         }
     }
 
-    /** Tells the followers the last commit index, if the node has led until its termination. */
+    /** Returns the followers of a node that has led until its termination, and otherwise none. */
+    Set<RaftEndpoint> lastFollowers() {
+        return term == state.term() ? followers.keySet() : Set.of();
+    }
+
+    /** Tells those followers the last commit index. */
     void sendFarewell() {
-        if (term == state.term()) {
-            log.sync();
-            forEach(progress -> progress.sendHeartbeat(now()));
-        }
+        log.sync();
+        forEach(lastFollowers()::contains, progress -> progress.sendHeartbeat(now()));
     }
 
     void forEach(Consumer<Progress> action) {
