@@ -193,7 +193,8 @@ public final class MicroRaftGroups implements AutoCloseable {
      *     them. This method sets the group ID, transport and model factory
      * @return a future that completes on the node's thread once the node has started. The node checks its
      *     operations like that of {@link MicroRaftMember#node}
-     * @throws IllegalArgumentException if the group is 0, the local endpoint belongs to another member, the stored
+     * @throws IllegalArgumentException if the group is 0, the state machine's {@code getNewTermOperation} returns null,
+     *     the local endpoint belongs to another member, the stored
      *     state is another replica's, has a gap or has more entries than the node's configuration allows, or the options set a
      *     store or a restored state
      * @throws IllegalStateException if the group already has a running replica, the member is closed, or another replica

@@ -3,10 +3,13 @@ package dev.rafthttp.microraft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.microraft.SimulatedCluster.Member;
+import dev.rafthttp.raftpb.MessageType;
 import io.microraft.MembershipChangeMode;
+import io.microraft.RaftConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -120,5 +123,39 @@ class PartitionsTest extends Simulation {
 
         cluster.runFor(Duration.ofSeconds(13));
         assertWritesWithin(5, former);
+    }
+
+    @Test
+    void shouldCommitWhenSeveralLeadersHaveFailedToCommitWithFullLog() {
+        cluster.config = RaftConfig.newBuilder()
+                .setCommitCountToTakeSnapshot(50)
+                .setMaxPendingLogEntryCount(20)
+                .build();
+        Member first = cluster.start();
+        first.writeAll("w", 98);
+        cluster.runFor(Duration.ofSeconds(1));
+        cluster.losing = message -> message.getType() == MessageType.MsgAppResp && message.getIndex() > 99;
+        IntStream.range(0, 30).forEach(i -> first.write("pending"));
+
+        for (int term = 2; term <= 5; term++) {
+            cluster.runFor(Duration.ofSeconds(1));
+            Member former =
+                    cluster.members().stream().filter(Member::leads).findAny().orElseThrow();
+            // The next leader's first entry reaches all, but it gets no response to that.
+            long last = cluster.await(former.node().getReport())
+                    .join()
+                    .getResult()
+                    .getLog()
+                    .getLastLogOrSnapshotIndex();
+            cluster.losing = message ->
+                    (message.getTo() == former.id && message.getType() != MessageType.MsgHeartbeat && former.leads())
+                            || (message.getType() == MessageType.MsgAppResp && message.getIndex() > last);
+            cluster.followers().forEach(follower -> follower.reportDown(former));
+            cluster.runUntil(() -> !former.leads());
+        }
+        cluster.runFor(Duration.ofSeconds(1));
+        cluster.losing = message -> false;
+
+        assertWritesWithin(10, first);
     }
 }

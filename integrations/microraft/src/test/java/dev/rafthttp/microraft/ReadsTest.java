@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -132,20 +131,5 @@ class ReadsTest extends Simulation {
         cluster.deliver(oldReply);
 
         assertThat(failureOf(read)).isInstanceOf(CannotReplicateException.class);
-    }
-
-    @Test
-    void shouldReadWithoutOperationForNewTerm() {
-        cluster.stateMachines = id -> new WordList() {
-            @Override
-            public Object getNewTermOperation() {
-                return null;
-            }
-        };
-        LongStream.rangeClosed(1, 3).forEach(cluster::start);
-        cluster.member(1).writeAll("w", 1);
-        cluster.await(cluster.leader().member.transferLeadership());
-
-        assertThat(cluster.await(cluster.member(1).read()).join().getResult()).isOne();
     }
 }

@@ -69,6 +69,24 @@ class ReplicaStorageTest {
     }
 
     @Test
+    void shouldRejectStateMachineWithoutOperationForNewTerm() {
+        WordList without = new WordList() {
+            @Override
+            public Object getNewTermOperation() {
+                return null;
+            }
+        };
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> MicroRaftMember.builder(CLUSTER, local, members)
+                        .build(without, OperationCodec.strings(), empty()))
+                .withMessageContaining("getNewTermOperation() returned null");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> groups.add(7, empty(), replica.andThen(raft -> raft.setStateMachine(without))))
+                .withMessageContaining("getNewTermOperation() returned null");
+    }
+
+    @Test
     void shouldNotStartNodeBehindItsMember() {
         try (MicroRaftMember member = member(ReplicaStorage.inMemory(), raft -> {})) {
             assertThatThrownBy(member.node()::start)

@@ -6,6 +6,7 @@ import io.microraft.statemachine.StateMachine;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * to the node's executor.
  */
 final class GuardedStateMachine implements StateMachine, RaftNodeLifecycleAware, InternalCommitAware {
+    static final String NEEDS_NEW_TERM_OPERATION = "getNewTermOperation() returned null, but a new leader can commit"
+            + " earlier entries only with one of its own; return an operation that changes nothing";
+
     private final StateMachine application;
     private final NodeLoop loop;
     private final Codec codec;
@@ -105,8 +109,8 @@ final class GuardedStateMachine implements StateMachine, RaftNodeLifecycleAware,
     @SuppressWarnings("NullAway") // MicroRaft documents and handles null, although its annotation forbids it.
     public Object getNewTermOperation() {
         try {
-            Object operation = application.getNewTermOperation();
-            return operation == null ? null : Operations.encode(codec, operation);
+            return Operations.encode(
+                    codec, Objects.requireNonNull(application.getNewTermOperation(), NEEDS_NEW_TERM_OPERATION));
         } catch (Throwable e) {
             long index = loop.state().log().lastLogOrSnapshotIndex() + 1;
             loop.fail("begin its term with entry " + index, e, false);

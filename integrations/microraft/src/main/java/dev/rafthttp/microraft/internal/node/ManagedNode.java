@@ -109,6 +109,10 @@ public final class ManagedNode {
         StateMachine stateMachine = application
                 .get(StateMachine.class)
                 .orElseThrow(() -> new IllegalArgumentException("cannot build a replica without a state machine"));
+        if (stateMachine.getNewTermOperation() == null) {
+            throw new IllegalArgumentException(
+                    "cannot build a replica: " + GuardedStateMachine.NEEDS_NEW_TERM_OPERATION);
+        }
         raft = (RaftNodeImpl) builder.setGroupId(groupId)
                 .setModelFactory(Models.FACTORY)
                 .setExecutor(loop)

@@ -64,7 +64,7 @@ final class NodeParts {
         log = new RetainedLog(loop, budget);
         founders = new Founders(loop, host);
         replication = new Replication(loop, host, log, budget, founders.digest(), outbox);
-        rounds = new ReadRounds(loop, replication, log);
+        rounds = new ReadRounds(loop, replication);
         leader = new KnownLeader(loop);
         elections = new Elections(loop, leader, founders, random, outbox);
         transfer = new LeadershipTransfer(loop, host, replication, outbox);

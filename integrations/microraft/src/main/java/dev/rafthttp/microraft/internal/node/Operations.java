@@ -3,8 +3,11 @@ package dev.rafthttp.microraft.internal.node;
 import dev.rafthttp.internal.concurrent.FatalErrors;
 import dev.rafthttp.internal.concurrent.Interrupts;
 import io.microraft.Ordered;
+import io.microraft.RaftConfig;
 import io.microraft.RaftEndpoint;
+import io.microraft.RaftRole;
 import io.microraft.impl.RaftNodeImpl;
+import io.microraft.impl.state.RaftState;
 import io.microraft.impl.task.ReplicateTask;
 import io.microraft.impl.util.OrderedFuture;
 import java.util.Objects;
@@ -91,12 +94,30 @@ final class Operations {
     }
 
     /**
+     * Returns false if a leader must keep the rest of its log free. MicroRaft's log ends {@code maxPendingLogEntryCount}
+     * entries after the next snapshot. Half of those are reserved for the first entries of later terms, because a leader
+     * that cannot append one can never commit. Must be called on the node's executor.
+     */
+    boolean hasRoom() {
+        RaftConfig config = loop.raft().getConfig();
+        RaftState state = loop.state();
+        long interval = config.getCommitCountToTakeSnapshot();
+        long nextSnapshot = (state.commitIndex() / interval + 1) * interval;
+        return state.role() != RaftRole.LEADER
+                || state.log().lastLogOrSnapshotIndex() < nextSnapshot + config.getMaxPendingLogEntryCount() / 2;
+    }
+
+    /**
      * Appends an operation if the node leads and has room, and returns whether it did. Must be called on the node's
      * executor.
      *
      * @param outcome called once the entry is applied or its fate is unknown, and at once after a refusal
      */
     <T> boolean append(Payload payload, BiConsumer<@Nullable Ordered<T>, @Nullable Throwable> outcome) {
+        if (!hasRoom()) {
+            outcome.accept(null, loop.raft().newCannotReplicateException());
+            return false;
+        }
         long before = loop.state().log().lastLogOrSnapshotIndex();
         OrderedFuture<T> future = new OrderedFuture<>();
         CompletableFuture<?> unused = future.whenComplete(outcome);

@@ -16,16 +16,14 @@ import java.util.function.Consumer;
 final class ReadRounds {
     private final NodeLoop loop;
     private final Replication replication;
-    private final RetainedLog log;
     private final Queue<Read> pending = new ArrayDeque<>();
     private boolean needsRound;
 
     private record Read(int term, long round, Runnable confirmed, Consumer<RaftException> refused) {}
 
-    ReadRounds(NodeLoop loop, Replication replication, RetainedLog log) {
+    ReadRounds(NodeLoop loop, Replication replication) {
         this.loop = loop;
         this.replication = replication;
-        this.log = log;
     }
 
     /**
@@ -37,10 +35,7 @@ final class ReadRounds {
         RaftNodeImpl raft = loop.raft();
         if (!isVotingLeader()) {
             refused.accept(notLeader());
-        } else if (pending.size() >= raft.getConfig().getMaxPendingLogEntryCount()
-                // Without an entry of this term, only a write could make the read possible.
-                || (!knowsCommitIndex()
-                        && log.termAt(log.lastIndex()) != raft.state().term())) {
+        } else if (pending.size() >= raft.getConfig().getMaxPendingLogEntryCount()) {
             refused.accept(raft.newCannotReplicateException());
         } else {
             pending.add(new Read(raft.state().term(), replication.round() + 1, confirmed, refused));
@@ -56,10 +51,6 @@ final class ReadRounds {
         RaftEndpoint local = loop.raft().getLocalEndpoint();
         RaftEndpoint leader = loop.state().leader();
         return new NotLeaderException(local, local.equals(leader) ? null : leader);
-    }
-
-    private boolean knowsCommitIndex() {
-        return replication.hasCommittedInTerm() || loop.state().commitIndex() == log.lastIndex();
     }
 
     /** Begins a round if a read needs one, and finishes the reads whose round is complete or never will be. */
@@ -80,8 +71,10 @@ final class ReadRounds {
         }
     }
 
+    /** A leader knows what is committed only once it has committed an entry of its own term. */
     private boolean isConfirmed(long round) {
-        return knowsCommitIndex() && replication.hasQuorum(follower -> follower.confirmedRound() >= round);
+        return replication.hasCommittedInTerm()
+                && replication.hasQuorum(follower -> follower.confirmedRound() >= round);
     }
 
     void onTermination() {

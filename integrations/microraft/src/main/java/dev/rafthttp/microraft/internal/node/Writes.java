@@ -100,7 +100,7 @@ final class Writes {
     }
 
     private boolean append(Call call) {
-        if (!loop.raft().canReplicateNewOperation(call.payload())) {
+        if (!operations.hasRoom() || !loop.raft().canReplicateNewOperation(call.payload())) {
             return false;
         }
         // Recorded first, because a sole voter without a store applies the entry at once.

@@ -39,6 +39,8 @@
  *     <td>{@code MembershipChanges} asks them first</td><td>Liveness</td><td>{@code MembershipChangesTest}</td></tr>
  * <tr><td>Appends operations that no follower can receive</td>
  *     <td>{@code Operations} refuses them</td><td>Liveness</td><td>{@code ReplicaContractIT}</td></tr>
+ * <tr><td>Fills its log, so that a new leader cannot append its first entry</td>
+ *     <td>{@code Operations} leaves a reserve</td><td>Liveness</td><td>{@code PartitionsTest}</td></tr>
  * <tr><td>Limits its log by a count, and its queue not at all</td>
  *     <td>{@code RetainedLog}, {@code HeapBudget} and {@code Inbox} limit their bytes</td><td>Liveness</td>
  *     <td>{@code MemoryLimitsTest}</td></tr>
