@@ -132,4 +132,36 @@ class ReadsTest extends Simulation {
 
         assertThat(failureOf(read)).isInstanceOf(CannotReplicateException.class);
     }
+
+    @ParameterizedTest
+    @CsvSource({"follower, 600", "follower, 2000", "leader, 2000"})
+    void shouldCountReplyThatArrivesAfterRetry(String route, int roundTrip) {
+        Member leader = cluster.start();
+        setRoundTripMillis(roundTrip);
+
+        CompletableFuture<?> read =
+                (route.equals("leader") ? leader : cluster.followers().get(0)).read();
+
+        assertThat(cluster.runUntil(read::isDone)).isLessThanOrEqualTo(Duration.ofMillis(2L * roundTrip + 10));
+        assertThat(read).isCompleted();
+    }
+
+    @Test
+    void shouldNotCountLateReplyForReadThatBeganAfterItsRequest() {
+        Member leader = cluster.start();
+        Member reader = cluster.followers().get(0);
+        cluster.losing = message -> message.getTo() == reader.id;
+        CompletableFuture<?> first = reader.read();
+        cluster.runFor(Duration.ofMillis(10));
+        Message lateReply = cluster.sent(MessageType.MsgReadIndexResp).get(0);
+        leader.writeAll("w", 1);
+        CompletableFuture<?> second = reader.read();
+        cluster.runFor(Duration.ofMillis(1500));
+
+        cluster.deliver(lateReply);
+
+        cluster.runFor(Duration.ofMillis(10));
+        assertThat(first).isCompleted();
+        assertThat(second).isNotDone();
+    }
 }

@@ -1,15 +1,16 @@
 package dev.rafthttp.microraft.internal.node;
 
+import static dev.rafthttp.microraft.internal.node.NodeMessage.Reply.REFUSED;
+
 import dev.rafthttp.internal.concurrent.FatalErrors;
 import io.microraft.RaftEndpoint;
 import io.microraft.impl.state.RaftState;
 import io.microraft.statemachine.StateMachine;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
+import java.util.Deque;
 import java.util.List;
-import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
@@ -20,8 +21,6 @@ import org.jspecify.annotations.Nullable;
  * this node has applied that far. Reads change nothing, so they are repeated freely. Confined to the node's executor.
  */
 final class Reads {
-    private static final long REFUSED = -1;
-
     private final NodeLoop loop;
     private final RaftState state;
     private final Forwarding forwarding;
@@ -30,12 +29,22 @@ final class Reads {
 
     private final List<Call> waiting = new ArrayList<>();
 
-    /** By request ID. A batch gains no call after its request, whose index could be too old for a later one. */
-    private final Map<Long, Batch> requested = new LinkedHashMap<>();
+    /**
+     * The calls whose index was requested, oldest first. A reply serves every call that was waiting when its request was
+     * sent, so a retry cancels nothing. A batch gains no call afterward, for which that index could be too old.
+     */
+    private final Deque<Batch> requested = new ArrayDeque<>();
 
     private final Queue<Indexed> indexed = new PriorityQueue<>(Comparator.comparingLong(Indexed::index));
 
-    private record Batch(List<Call> calls, int term, long sentNanos) {}
+    /** The latest request. It is repeated once it is refused or overdue, or its term has ended. */
+    private long lastId;
+
+    private int lastTerm;
+    private long retryNanos;
+
+    /** @param firstId the first request that was sent for these calls */
+    private record Batch(List<Call> calls, long firstId) {}
 
     private record Indexed(List<Call> calls, long index) {}
 
@@ -53,32 +62,29 @@ final class Reads {
 
     /** Requests an index for the reads that lack one. */
     void request() {
-        retryOverdue();
-        RaftEndpoint target = waiting.isEmpty() ? null : forwarding.target();
-        if (target == null) {
-            return;
+        boolean isRetryDue = !requested.isEmpty() && (lastTerm != state.term() || loop.now() - retryNanos >= 0);
+        RaftEndpoint target = isRetryDue || !waiting.isEmpty() ? forwarding.target() : null;
+        if (target != null) {
+            requestFrom(target);
         }
-        long id = forwarding.nextId();
-        requested.put(id, new Batch(new ArrayList<>(waiting), state.term(), loop.now()));
-        waiting.clear();
-        loop.wakeAt(loop.now() + forwarding.replyNanos());
-        if (target.equals(state.localEndpoint())) {
-            rounds.add(() -> onIndex(id, state.commitIndex()), refusal -> onIndex(id, REFUSED));
-        } else {
-            forwarding.send(target, id, List.of());
+        if (!requested.isEmpty() && retryNanos - loop.now() > 0) {
+            loop.wakeAt(retryNanos);
         }
     }
 
-    private void retryOverdue() {
-        for (Iterator<Batch> batches = requested.values().iterator(); batches.hasNext(); ) {
-            Batch oldest = batches.next();
-            long due = oldest.sentNanos + forwarding.replyNanos();
-            if (oldest.term == state.term() && loop.now() - due < 0) {
-                loop.wakeAt(due);
-                return;
-            }
-            batches.remove();
-            waiting.addAll(oldest.calls);
+    private void requestFrom(RaftEndpoint leader) {
+        long id = forwarding.nextId();
+        lastId = id;
+        lastTerm = state.term();
+        retryNanos = loop.now() + forwarding.replyNanos();
+        if (!waiting.isEmpty()) {
+            requested.add(new Batch(new ArrayList<>(waiting), id));
+            waiting.clear();
+        }
+        if (leader.equals(state.localEndpoint())) {
+            rounds.add(() -> onIndex(id, state.commitIndex()), refusal -> onIndex(id, REFUSED));
+        } else {
+            forwarding.send(leader, id, List.of());
         }
     }
 
@@ -89,16 +95,17 @@ final class Reads {
     }
 
     void onIndex(long id, long index) {
-        Batch batch = requested.remove(id);
-        if (batch == null) {
+        if (index == REFUSED) {
+            if (id == lastId) {
+                retryNanos = loop.now();
+                forwarding.onRefused(lastTerm);
+                loop.requestPass();
+            }
             return;
         }
-        if (index == REFUSED) {
-            waiting.addAll(batch.calls);
-            forwarding.onRefused(batch.term);
-            loop.requestPass();
-        } else {
-            indexed.add(new Indexed(batch.calls, index));
+        // IDs may wrap around. One outside this range belongs to an earlier process, or to a write that has timed out.
+        while (!requested.isEmpty() && id - requested.element().firstId >= 0 && lastId - id >= 0) {
+            indexed.add(new Indexed(requested.remove().calls, index));
         }
     }
 
@@ -126,7 +133,7 @@ final class Reads {
     /** Forgets the calls that have timed out. */
     void purge() {
         waiting.removeIf(Call::releaseIfDone);
-        requested.values().removeIf(batch -> isEmptyAfterPurge(batch.calls));
+        requested.removeIf(batch -> isEmptyAfterPurge(batch.calls));
         indexed.removeIf(batch -> isEmptyAfterPurge(batch.calls));
     }
 
@@ -136,7 +143,7 @@ final class Reads {
     }
 
     void onTermination(String reason) {
-        requested.values().forEach(batch -> waiting.addAll(batch.calls));
+        requested.forEach(batch -> waiting.addAll(batch.calls));
         indexed.forEach(batch -> waiting.addAll(batch.calls));
         requested.clear();
         indexed.clear();
