@@ -71,6 +71,16 @@ final class ReplicaMessages {
                     .setIndex(rejection.hint())
                     .build();
         }
+        if (message instanceof NodeMessage.Departure departure) {
+            Forwarded context = Forwarded.newBuilder()
+                    .setId(departure.id())
+                    .setTerm(departure.term())
+                    .setDeparting(true)
+                    .build();
+            return forwarded(departure.sender(), to, context)
+                    .setType(MessageType.MsgReadIndex)
+                    .build();
+        }
         return message instanceof NodeMessage.Request request
                 ? write(to, request)
                 : write(to, (NodeMessage.Reply) message);
@@ -115,6 +125,10 @@ final class ReplicaMessages {
         MessageType type = raftpb.getType();
         if (type == MessageType.MsgProp || type == MessageType.MsgReadIndex) {
             Forwarded context = Forwarded.parseFrom(raftpb.getContext());
+            if (context.getDeparting()) {
+                return new NodeMessage.Departure(
+                        MemberEndpoint.of(raftpb.getFrom()), context.getTerm(), context.getId());
+            }
             List<Payload> operations = raftpb.getEntriesList().stream()
                     .map(entry -> new Payload(entry.getData()))
                     .toList();

@@ -3,10 +3,12 @@ package dev.rafthttp.microraft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.microraft.SimulatedCluster.Member;
+import dev.rafthttp.raftpb.MessageType;
 import io.microraft.MembershipChangeMode;
 import io.microraft.exception.NotLeaderException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
@@ -130,5 +132,53 @@ class LeadershipTransferTest extends Simulation {
         cluster.await(leader.node().terminate());
 
         assertThat(cluster.runUntil(finished::isDone)).isZero();
+    }
+
+    /** One follower's writes take much longer to arrive than the election, as they can on a lane of their own. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void shouldFailNoForwardedWriteWhenLeaderStopsRightAfterTransfer(int slowFollower) {
+        List<Member> followers = cluster.followers();
+        Member slow = followers.get(slowFollower);
+        cluster.delayMicros =
+                message -> message.getType() == MessageType.MsgProp && message.getFrom() == slow.id ? 300_000 : 100;
+        cluster.hasLanesOfGroups = true;
+        List<CompletableFuture<?>> writes = new ArrayList<>();
+
+        CompletableFuture<?> transfer = leader.member.transferLeadership();
+        while (!transfer.isDone()) {
+            followers.forEach(follower -> writes.add(follower.write("x")));
+            cluster.runFor(Duration.ofNanos(writes.size() < 100 ? 50_000 : 10_000_000));
+        }
+        assertThat(leader.node().getTerm().getLeaderEndpoint()).isNotNull().isNotEqualTo(leader.endpoint);
+        leader.kill();
+
+        assertThat(writes).allSatisfy(write -> assertThat(cluster.await(write)).isCompleted());
+        assertAllHave(Collections.nCopies(writes.size(), "x"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void shouldPassOverReplicaThatHasStoppedWithoutReport(int stopped) {
+        List<Member> followers = cluster.followers();
+        cluster.runFor(Duration.ofMillis(100));
+        cluster.await(followers.get(stopped).node().terminate());
+
+        CompletableFuture<?> transfer = leader.member.transferLeadership();
+
+        assertThat(cluster.runUntil(transfer::isDone)).isLessThan(Duration.ofMillis(150));
+        assertThat(followers.get(1 - stopped).leads()).isTrue();
+    }
+
+    @Test
+    void shouldLetSecondCallWaitForHandoverThatIsInProgress() {
+        cluster.losing = message -> message.getType() == MessageType.MsgReadIndexResp;
+        CompletableFuture<?> first = leader.member.transferLeadership();
+        cluster.runUntil(() -> !leader.leads());
+
+        CompletableFuture<?> second = leader.member.transferLeadership();
+
+        assertThat(cluster.runUntil(second::isDone)).isBetween(Duration.ofSeconds(1), Duration.ofSeconds(3));
+        assertThat(first).isCompleted();
     }
 }

@@ -65,6 +65,9 @@ final class SimulatedCluster implements AutoCloseable {
     ToLongFunction<Message> delayMicros = message -> 100;
     long syncMicros = 200;
 
+    /** Whether forwarded writes and snapshots share the lane of the entries, as with groups. */
+    boolean hasLanesOfGroups;
+
     private final List<MemberEndpoint> founders;
     private final Map<Long, Member> members = new TreeMap<>();
     private final Map<Long, SimulatedStore> stores = new HashMap<>();
@@ -191,7 +194,10 @@ final class SimulatedCluster implements AutoCloseable {
         }
         Message message = rewriting.apply(original);
         long arrival = arrivals.merge(
-                List.of(message.getFrom(), message.getTo(), Lane.of(message.getType())),
+                List.of(
+                        message.getFrom(),
+                        message.getTo(),
+                        hasLanesOfGroups ? Lane.inGroup(message.getType()) : Lane.of(message.getType())),
                 nanos + 1000 * delayMicros.applyAsLong(message),
                 Math::max);
         // The recipient is looked up on arrival, so a late message may reach its next process.

@@ -21,7 +21,7 @@ final class Forwarding {
     private final KnownLeader leader;
     private final Replication replication;
     private final NodeHost host;
-    private long lastId = FIRST_IDS.nextLong();
+    private long lastId = randomId();
     private int refusedTerm = -1;
     private long retryNanos;
 
@@ -58,6 +58,10 @@ final class Forwarding {
         return TimeUnit.MILLISECONDS.toNanos(loop.raft().getConfig().getLeaderElectionTimeoutMillis());
     }
 
+    static long randomId() {
+        return FIRST_IDS.nextLong();
+    }
+
     long nextId() {
         return ++lastId;
     }
@@ -70,6 +74,10 @@ final class Forwarding {
     void reply(NodeMessage.Request request, long index, int count, String error) {
         replication.forEach(request.sender()::equals, progress -> progress.onAwaited(index + Math.max(0, count - 1)));
         host.send(request.sender(), new NodeMessage.Reply(state.localEndpoint(), request.id(), index, count, error));
+    }
+
+    void confirm(NodeMessage.Departure departure) {
+        host.send(departure.sender(), NodeMessage.Reply.refusal(state.localEndpoint(), departure.id()));
     }
 
     long maxRequestBytes(RaftEndpoint target) {

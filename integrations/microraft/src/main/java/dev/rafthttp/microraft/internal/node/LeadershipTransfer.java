@@ -42,6 +42,9 @@ final class LeadershipTransfer {
     private long startNanos;
     private long triggerNanos;
 
+    /** A successor must confirm this round, because an idle replica that has stopped still seems up to date. */
+    private long round;
+
     LeadershipTransfer(
             NodeLoop loop, NodeHost host, Replication replication, BiConsumer<RaftEndpoint, NodeMessage> outbox) {
         this.loop = loop;
@@ -79,6 +82,7 @@ final class LeadershipTransfer {
             mayChooseOther = false;
             startNanos = loop.now();
             triggerNanos = startNanos;
+            round = replication.beginRound();
         }
     }
 
@@ -100,6 +104,7 @@ final class LeadershipTransfer {
         }
         List<RaftEndpoint> upToDate = candidates(0).stream()
                 .filter(voter -> replication.progressOf(voter).match() == state.commitIndex())
+                .filter(voter -> replication.progressOf(voter).confirmedRound() >= round)
                 .toList();
         if (upToDate.contains(target)) {
             trigger(target);
@@ -119,6 +124,11 @@ final class LeadershipTransfer {
         Optional<RaftEndpoint> other = mayChooseOther ? chooseAny() : Optional.empty();
         other.ifPresentOrElse(chosen -> successor = chosen, () -> fail(target, "failed, because that member is down"));
         triggerNanos = loop.now();
+    }
+
+    /** Tests the successor of the current or the last transfer. */
+    boolean isSuccessorAmong(Predicate<RaftEndpoint> replicas) {
+        return successor != null && replicas.test(successor);
     }
 
     private Optional<RaftEndpoint> chooseAny() {

@@ -10,7 +10,6 @@ import io.microraft.exception.CannotReplicateException;
 import io.microraft.exception.RaftException;
 import io.microraft.executor.RaftNodeExecutor;
 import io.microraft.impl.RaftNodeImpl;
-import io.microraft.impl.util.OrderedFuture;
 import io.microraft.lifecycle.RaftNodeLifecycleAware;
 import io.microraft.model.message.AppendEntriesFailureResponse;
 import io.microraft.model.message.AppendEntriesRequest;
@@ -173,6 +172,8 @@ public final class ManagedNode {
     private void refuseAsStopped(NodeMessage message) {
         if (message instanceof NodeMessage.Request request) {
             host.send(request.sender(), NodeMessage.Reply.refusal(raft.getLocalEndpoint(), request.id()));
+        } else if (message instanceof NodeMessage.Departure departure) {
+            host.send(departure.sender(), NodeMessage.Reply.refusal(raft.getLocalEndpoint(), departure.id()));
         }
     }
 
@@ -262,13 +263,13 @@ public final class ManagedNode {
 
     /** Transfers the leadership to a suitable voter, if the node leads. The future may outlast a blocked node. */
     public CompletableFuture<?> transferLeadership() {
-        OrderedFuture<Object> done = new OrderedFuture<>();
-        if (raft.getLocalEndpoint().equals(raft.getLeaderEndpoint())) {
-            loop.post(() -> parts.transfer.startToAny(done), () -> done.completeNull(0));
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        if (raft.getLocalEndpoint().equals(raft.getLeaderEndpoint()) || parts.handover.isActive()) {
+            loop.post(() -> parts.handover.start(done), () -> done.complete(null));
         } else {
-            done.completeNull(0);
+            done.complete(null);
         }
-        return done.copy();
+        return done;
     }
 
     /** Terminates the node, and returns a future that completes once it no longer uses its store. Idempotent. */

@@ -30,7 +30,13 @@ public sealed interface NodeMessage {
     record Request(RaftEndpoint sender, int term, long id, List<Payload> operations) implements NodeMessage {}
 
     /**
-     * The response to a {@link Request}.
+     * Says that the leader of a term has stepped down, and is about to stop. The recipient forwards no more writes in
+     * that term, and responds with a refusal once it has the replies to the earlier ones.
+     */
+    record Departure(RaftEndpoint sender, int term, long id) implements NodeMessage {}
+
+    /**
+     * The response to a {@link Request} or a {@link Departure}.
      *
      * @param index the index of the first appended operation or the read index, or -1 after a refusal
      * @param count how many of the operations were appended. The others never will be

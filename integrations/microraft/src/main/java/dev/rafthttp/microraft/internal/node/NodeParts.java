@@ -34,6 +34,7 @@ final class NodeParts {
     final KnownLeader leader;
     final Elections elections;
     final LeadershipTransfer transfer;
+    final Handover handover;
     final MembershipChanges changes;
     final CatchUp catchUp;
     final Writes writes;
@@ -68,6 +69,7 @@ final class NodeParts {
         leader = new KnownLeader(loop);
         elections = new Elections(loop, leader, founders, random, outbox);
         transfer = new LeadershipTransfer(loop, host, replication, outbox);
+        handover = new Handover(loop, host, replication, transfer);
         changes = new MembershipChanges(loop, replication);
         silent = new SilentFollowers(loop, host, replication);
         catchUp = new CatchUp(loop);
@@ -96,6 +98,7 @@ final class NodeParts {
         }
         if (refresh()) {
             transfer.advance();
+            handover.advance();
             catchUp.update();
             log.compact(replication.neededAfter());
         }
@@ -134,7 +137,9 @@ final class NodeParts {
             } else {
                 writes.onRequest(request);
             }
-        } else if (message instanceof NodeMessage.Reply reply && !writes.onReply(reply)) {
+        } else if (message instanceof NodeMessage.Departure departure) {
+            writes.onDeparture(departure);
+        } else if (message instanceof NodeMessage.Reply reply && !writes.onReply(reply) && !handover.onReply(reply)) {
             reads.onIndex(reply.id(), reply.index());
         }
         catchUp.update();
@@ -209,6 +214,7 @@ final class NodeParts {
         onUnreachable(replicas);
         elections.onDown(replicas);
         transfer.onDown(replicas);
+        handover.onDown(replicas);
     }
 
     void beforeSnapshot() throws IOException {
@@ -243,6 +249,7 @@ final class NodeParts {
         replication.lastFollowers().forEach(follower -> host.send(follower, resignation));
         founders.clearProblem();
         silent.onTermination();
+        handover.finish();
         changes.onTermination();
         rounds.onTermination();
         writes.onTermination(loop.name() + " has stopped");

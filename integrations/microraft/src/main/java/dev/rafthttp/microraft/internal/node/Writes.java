@@ -53,6 +53,11 @@ final class Writes {
 
     private int appliedTerm;
 
+    /** The last term whose leader has announced its departure. */
+    private int departedTerm = -1;
+
+    private NodeMessage.@Nullable Departure unconfirmed;
+
     private record Batch(List<Call> calls, int term, long bytes, long sentNanos) {}
 
     /** @param isLocal whether this node has appended it, and so holds its memory until the entry's fate is known */
@@ -75,7 +80,8 @@ final class Writes {
 
     void advance() {
         settle();
-        RaftEndpoint target = waiting.isEmpty() ? null : forwarding.target();
+        confirmDeparture();
+        RaftEndpoint target = waiting.isEmpty() || state.term() <= departedTerm ? null : forwarding.target();
         if (target == null) {
             return;
         }
@@ -83,6 +89,19 @@ final class Writes {
             appendWaiting();
         } else {
             forwardWaiting(target);
+        }
+    }
+
+    void onDeparture(NodeMessage.Departure departure) {
+        departedTerm = Math.max(departedTerm, departure.term());
+        unconfirmed = departure;
+    }
+
+    private void confirmDeparture() {
+        NodeMessage.Departure departure = unconfirmed;
+        if (departure != null && sent.values().stream().noneMatch(batch -> batch.term == departure.term())) {
+            unconfirmed = null;
+            forwarding.confirm(departure);
         }
     }
 
