@@ -64,7 +64,6 @@ class CatchUpTest {
     @Test
     void shouldWaitUntilNewLeaderHasCommittedInItsTerm() throws Exception {
         start(MEMBERS, 3);
-        assertThat(isCaughtUpAfter(append(TERM, 3, 3).setCommitIndex(1))).isTrue();
 
         assertThat(isCaughtUpAfter(append(TERM + 1, 3, 3).setCommitIndex(0))).isFalse();
         assertThat(isCaughtUpAfter(append(TERM + 1, 3, 4).setCommitIndex(2))).isFalse();
@@ -83,28 +82,6 @@ class CatchUpTest {
 
         assertThat(isCaughtUpAfter(append(TERM, 3, 4).setCommitIndex(5))).isFalse();
         assertThat(isCaughtUpAfter(append(TERM, 4, 5).setCommitIndex(5))).isTrue();
-    }
-
-    @Test
-    void shouldNotBeCaughtUpWhenContactResumesWithSnapshot() throws Exception {
-        start(MEMBERS, 3);
-        assertThat(isCaughtUpAfter(append(TERM, 3, 3).setCommitIndex(3))).isTrue();
-        loseLeader();
-
-        deliver(MODELS.createInstallSnapshotRequestBuilder()
-                .setGroupId(CLUSTER)
-                .setSender(LEADER)
-                .setSenderLeader(true)
-                .setTerm(TERM)
-                .setSnapshotTerm(TERM)
-                .setSnapshotIndex(100)
-                .setTotalSnapshotChunkCount(1)
-                .setSnapshottedMembers(List.of(LEADER))
-                .setGroupMembersView(RestoredStates.of(LOCAL, MEMBERS, 0).getInitialGroupMembers())
-                .build());
-
-        assertThat(member.node().getTerm().getLeaderEndpoint()).isEqualTo(LEADER);
-        assertThat(member.isCaughtUp()).isFalse();
     }
 
     @Test

@@ -41,7 +41,7 @@ class ElectionsTest extends Simulation {
             }
 
             Duration outage = cluster.runUntil(
-                    () -> cluster.members().stream().anyMatch(member -> member.leads() && member.member.isCaughtUp()));
+                    () -> cluster.members().stream().anyMatch(member -> member.leads() && member.isCurrent()));
 
             assertThat(outage).as("round %d", round).isLessThan(Duration.ofMillis(lateMillis + 100 + 7L * roundTrip));
             if (voters == 3) {
@@ -83,7 +83,7 @@ class ElectionsTest extends Simulation {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldChangeNeitherTermNorReadinessWhenMinorityIsMisled(boolean isCutOff) {
+    void shouldKeepTermAndReadinessOfConnectedMembersWhenMinorityIsMisled(boolean isCutOff) {
         cluster = new SimulatedCluster(5);
         Member leader = cluster.start();
         List<Member> misled = cluster.followers().subList(0, 2);
@@ -97,7 +97,9 @@ class ElectionsTest extends Simulation {
 
         for (int millis = 0; millis < 5000; millis++) {
             cluster.runFor(Duration.ofMillis(1));
-            assertThat(cluster.members()).allMatch(member -> member.term() == term && member.member.isCaughtUp());
+            assertThat(cluster.members())
+                    .allMatch(member -> member.term() == term
+                            && (member.member.isCaughtUp() || (isCutOff && misled.contains(member))));
         }
     }
 

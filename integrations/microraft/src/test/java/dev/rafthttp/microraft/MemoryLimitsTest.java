@@ -36,6 +36,7 @@ class MemoryLimitsTest extends Simulation {
         cluster.stateMachines = id -> new WordList() {
             @Override
             public Object runOperation(long index, Object value) {
+                applied = index;
                 return 0;
             }
 

@@ -13,6 +13,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import io.microraft.Ordered;
 import io.microraft.RaftConfig;
+import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.RaftNodeStatus;
 import io.microraft.executor.RaftNodeExecutor;
@@ -131,7 +132,7 @@ final class SimulatedCluster implements AutoCloseable {
     /** Waits until all running members have caught up with one leader. */
     Member leader() {
         runUntil(() -> members().stream().filter(Member::leads).count() == 1
-                && members().stream().allMatch(member -> member.isStopped() || member.member.isCaughtUp()));
+                && members().stream().allMatch(member -> member.isStopped() || member.isCurrent()));
         return members().stream().filter(Member::leads).findAny().orElseThrow();
     }
 
@@ -275,6 +276,18 @@ final class SimulatedCluster implements AutoCloseable {
 
         boolean leads() {
             return !isStopped() && endpoint.equals(node().getTerm().getLeaderEndpoint());
+        }
+
+        /** Unlike {@code isCaughtUp}, this is false from the start of an election until the new term has a commit. */
+        boolean isCurrent() {
+            RaftEndpoint leader = node().getTerm().getLeaderEndpoint();
+            Member known = leader == null ? null : members.get(MemberEndpoint.idOf(leader));
+            return known != null
+                    && !known.isKilled
+                    && known.leads()
+                    && known.term() == term()
+                    && store.termAt(state.applied) == term()
+                    && member.isCaughtUp();
         }
 
         CompletableFuture<Ordered<Integer>> write(String word) {

@@ -9,6 +9,7 @@ import dev.rafthttp.microraft.internal.SharedStore;
 import dev.rafthttp.microraft.internal.node.Payload;
 import io.microraft.RaftEndpoint;
 import io.microraft.model.impl.DefaultRaftModelFactory;
+import io.microraft.model.log.BaseLogEntry;
 import io.microraft.model.log.LogEntry;
 import io.microraft.model.log.RaftGroupMembersView;
 import io.microraft.model.log.SnapshotChunk;
@@ -70,6 +71,12 @@ final class SimulatedStore implements SharedStore<OperationCodec> {
 
     long snapshotIndex() {
         return snapshot == null ? 0 : snapshot.getIndex();
+    }
+
+    /** Returns the term of a durable entry, or that of the snapshot if there is no such entry. */
+    int termAt(long index) {
+        BaseLogEntry entry = entries.containsKey(index) ? entries.get(index) : snapshot;
+        return entry == null ? 0 : entry.getTerm();
     }
 
     int durableTerm() {

@@ -12,9 +12,11 @@ class WordList implements StateMachine {
 
     final List<String> words = new ArrayList<>();
     int installs;
+    long applied;
 
     @Override
     public Object runOperation(long index, Object word) {
+        applied = index;
         if (!word.equals("") && !word.equals(LENGTH)) {
             words.add((String) word);
         }
@@ -30,6 +32,7 @@ class WordList implements StateMachine {
     @Override
     public void installSnapshot(long index, List<Object> chunks) {
         installs++;
+        applied = index;
         words.clear();
         chunks.stream().filter(chunk -> !chunk.equals("")).forEach(word -> words.add((String) word));
     }

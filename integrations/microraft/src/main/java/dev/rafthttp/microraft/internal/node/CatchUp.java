@@ -1,64 +1,86 @@
 package dev.rafthttp.microraft.internal.node;
 
-import io.microraft.RaftRole;
 import io.microraft.impl.log.RaftLog;
 import io.microraft.impl.state.RaftState;
 import io.microraft.model.message.AppendEntriesRequest;
-import io.microraft.model.message.RaftMessage;
-import io.microraft.report.RaftTerm;
+import io.microraft.model.message.InstallSnapshotRequest;
+import java.util.concurrent.TimeUnit;
 
 /**
- * Tracks whether a node has applied what its leader had committed when they made contact. Confined to the
- * node's executor, except for {@link #isDone}.
+ * Decides whether a node is ready for clients. It becomes ready when it has applied a <em>goal</em>: what its leader had
+ * committed when they made contact. From then on, the leader's latest commit index is the next goal, and the node has a
+ * grace period to reach each one, also if it needs a new leader for that. Confined to the node's executor, except for
+ * {@link #isDone}.
  */
 final class CatchUp {
-    /** The commit index of a leader that has only offered a snapshot so far. */
-    private static final long UNKNOWN = Long.MAX_VALUE;
+    /** Outlasts an election, so that one does not make all members unready at the same time. */
+    private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    private static final int NO_TERM = -1;
+    private static final long FOREVER_NANOS = Long.MAX_VALUE / 2;
+
+    /** The goal while no leader has stated its commit index. */
+    private static final long UNKNOWN = Long.MAX_VALUE;
 
     private final NodeLoop loop;
     private final RaftState state;
+    private final KnownLeader leader;
+    private final Replication replication;
 
-    /**
-     * The goal is a leader's term and commit index. The index alone is not enough: a new leader does not know what is
-     * committed until it has committed an entry of its own term, and after a restart it may even send 0.
-     */
     private int goalTerm;
-
     private long goalIndex = UNKNOWN;
 
-    /** The term of the goal once it is reached. */
-    private volatile int reachedTerm = NO_TERM;
+    /** The highest index that a leader has called committed. */
+    private long committed;
 
-    CatchUp(NodeLoop loop) {
+    /** The index of the last snapshot that a leader has offered. */
+    private long offered;
+
+    private volatile long readyUntil;
+
+    CatchUp(NodeLoop loop, KnownLeader leader, Replication replication) {
         this.loop = loop;
+        this.leader = leader;
+        this.replication = replication;
         state = loop.state();
+        readyUntil = loop.now();
     }
 
     boolean isDone() {
-        RaftTerm current = loop.raft().getTerm();
-        return current.getLeaderEndpoint() != null && reachedTerm == current.getTerm() && !loop.isStopped();
+        return readyUntil - loop.now() > 0 && !loop.isStopped();
     }
 
-    /** Must precede the handling of a leader's message, so that the node never appears caught up with a new leader. */
-    void beforeMessage(RaftMessage message) {
-        int term = message.getTerm();
-        if (term > goalTerm || (term == goalTerm && (state.leader() == null || goalIndex == UNKNOWN))) {
-            reachedTerm = NO_TERM;
-            goalTerm = term;
-            goalIndex = message instanceof AppendEntriesRequest append ? append.getCommitIndex() : UNKNOWN;
+    void onAppend(AppendEntriesRequest append) {
+        committed = Math.max(committed, append.getCommitIndex());
+        if (append.getTerm() > goalTerm || goalIndex == UNKNOWN) {
+            goalTerm = append.getTerm();
+            goalIndex = committed;
         }
+    }
+
+    void onOffer(InstallSnapshotRequest offer) {
+        offered = Math.max(offered, offer.getSnapshotIndex());
     }
 
     void update() {
-        if (state.role() == RaftRole.LEADER) {
-            goalTerm = state.term();
-            goalIndex = 0;
+        if (loop.isStopped()) {
+            return;
         }
+        if (replication.refresh()) {
+            goalIndex = replication.hasQuorum(Progress::isResponsive) ? 0 : UNKNOWN;
+        } else if (state.leader() == null || leader.isDown()) {
+            goalIndex = UNKNOWN;
+        }
+        long now = loop.now();
         long applied = state.lastApplied();
-        if (reachedTerm != goalTerm && applied >= goalIndex && !loop.isStopped() && termAt(applied) >= goalTerm) {
-            reachedTerm = goalTerm;
+        if (applied < offered || committed - applied > loop.raft().getConfig().getMaxPendingLogEntryCount()) {
+            goalIndex = goalIndex == UNKNOWN ? UNKNOWN : committed;
+            readyUntil = now;
+        } else if (applied >= goalIndex && termAt(applied) == state.term()) {
+            // The term matters, because a new leader knows what is committed only once it has committed an entry.
+            goalIndex = committed;
+            readyUntil = now + (applied >= committed ? FOREVER_NANOS : GRACE_NANOS);
+        } else if (readyUntil - now > GRACE_NANOS) {
+            readyUntil = now + GRACE_NANOS;
         }
     }
 

@@ -72,7 +72,7 @@ final class NodeParts {
         handover = new Handover(loop, host, replication, transfer);
         changes = new MembershipChanges(loop, replication);
         silent = new SilentFollowers(loop, host, replication);
-        catchUp = new CatchUp(loop);
+        catchUp = new CatchUp(loop, leader, replication);
         // Each has its own, so that refused writes do not make the reads wait.
         writes = new Writes(loop, new Forwarding(loop, leader, replication, host), operations, log, budget);
         reads = new Reads(loop, new Forwarding(loop, leader, replication, host), rounds, stateMachine);
@@ -173,7 +173,7 @@ final class NodeParts {
     private void handleAppend(AppendEntriesRequest append) {
         boolean isCurrent = append.getTerm() >= loop.state().term();
         if (isCurrent) {
-            catchUp.beforeMessage(append);
+            catchUp.onAppend(append);
         }
         new AppendEntriesRequestHandler(loop.raft(), append).run();
         if (isCurrent) {
@@ -188,7 +188,7 @@ final class NodeParts {
      */
     private void handleSnapshot(InstallSnapshotRequest snapshot) {
         if (snapshot.getTerm() >= loop.state().term()) {
-            catchUp.beforeMessage(snapshot);
+            catchUp.onOffer(snapshot);
             SnapshotChunkCollector collector = loop.state().snapshotChunkCollector();
             if (collector != null && snapshot.getSnapshotChunk() == null) {
                 // A repeated offer means that a request or a chunk was lost. Changing the sources makes MicroRaft
